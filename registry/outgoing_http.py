@@ -2,6 +2,7 @@
 
 import ipaddress
 import socket
+import ssl
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
 from typing import Any
@@ -66,6 +67,7 @@ def send(
     *,
     allowed: Iterable[Network] = (),
     timeout_s: float | None = None,
+    tls: ssl.SSLContext | None = None,
 ) -> Answer:
     """Send a request. Doesn't follow redirects, and only connects to public addresses or to `allowed` networks.
 
@@ -73,7 +75,7 @@ def send(
     """
     backend = _Guarded(tuple(allowed))
     timeout = dict.fromkeys(("connect", "read", "write", "pool"), timeout_s or TIMEOUT_S)
-    with httpcore.ConnectionPool(network_backend=backend, retries=0, max_connections=1) as pool:
+    with httpcore.ConnectionPool(ssl_context=tls, network_backend=backend, retries=0, max_connections=1) as pool:
         try:
             with pool.stream(
                 method, url, headers=list(headers.items()), content=body, extensions={"timeout": timeout}
@@ -101,14 +103,20 @@ class _Guarded(httpcore.NetworkBackend):
         local_address: str | None = None,
         socket_options: Any = None,
     ) -> httpcore.NetworkStream:
-        addresses = resolved(host, port)
-        for each in addresses:
-            if not is_reachable(each, self.allowed):
-                raise Refused(f"{host} is at {each}, which is not a public address")
-        return self.real.connect_tcp(addresses[0], port, timeout, local_address, socket_options)
+        address = checked_address(host, port, self.allowed)
+        return self.real.connect_tcp(address, port, timeout, local_address, socket_options)
 
     def connect_unix_socket(self, path: str, timeout: float | None = None, socket_options: Any = None) -> Any:
         raise Refused("local sockets are not allowed")
+
+
+def checked_address(host: str, port: int, allowed: tuple[Network, ...]) -> str:
+    """Return the address to connect to, if all addresses of the host are allowed. Raises Refused or Failed."""
+    addresses = resolved(host, port)
+    for each in addresses:
+        if not is_reachable(each, allowed):
+            raise Refused(f"{host} is at {each}, which is not a public address")
+    return addresses[0]
 
 
 def resolved(host: str, port: int) -> list[str]:

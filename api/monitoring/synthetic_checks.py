@@ -24,7 +24,7 @@ class NewSyntheticCheck(Shape):
     """What a check requests."""
 
     path: Text = Field(default="", examples=["/orders/ord_1"])
-    """The path below the contract's base URL. Default: a GET operation without parameters."""
+    """REST and WebSocket: the path below the base URL. gRPC: the service. AMQP: the broker. Files: another folder."""
     secret: Text = Field(default="", examples=["payments-read"])
     """The file with the credential, in the integration's folder in `CHECK_SECRETS`."""
 
@@ -37,7 +37,7 @@ class SyntheticCheckResult(Shape):
     contract: str
     """The name of the contract."""
     method: str
-    """The HTTP method. Empty if the contract can't be checked."""
+    """The HTTP method, or HEALTH, PING, CONNECT or LIST. Empty if the contract can't be checked."""
     url: str
     """The URL. Empty if the contract can't be checked."""
     why_not: str
@@ -77,7 +77,7 @@ class SyntheticChecks(Shape):
     """The synthetic checks of an integration."""
 
     checks: list[SyntheticCheckResult]
-    """All contracts with a base URL, for each environment."""
+    """All contracts, for each of their environments."""
     outages: list[Outage]
     """The last twenty outages, newest first."""
 
@@ -137,11 +137,10 @@ class OneSyntheticCheck(Endpoint):
 
 
 def _one(owner: Integration, environment: str, contract: str) -> SyntheticCheckResult:
-    assert owner.in_force is not None
-    for each in synthetic_checks.possible(owner, owner.in_force.record):
-        if (each.environment.slug, each.contract) == (environment, contract):
-            return _result(each)
-    raise Http404
+    found = synthetic_checks.find(owner, environment, contract)
+    if found is None:
+        raise Http404
+    return _result(found)
 
 
 def _result(found: Possible) -> SyntheticCheckResult:

@@ -11,10 +11,11 @@ from contextlib import contextmanager
 from dataclasses import dataclass
 from pathlib import Path
 
-from bench.live.reads import LOAD_CORE, SERVER_CORE, free_port, on_core
+from bench.live.reads import LOAD_CORE, SERVER_CORE, on_core
 from registry.live.wire import chunk
 from server.front.shared_state import bookmark
 from server.places import PROJECT
+from server.processes import free_port
 
 HERE = Path(__file__).parent
 TOKEN = "reg_bench"  # noqa: S105 - opens nothing

@@ -4,7 +4,6 @@ import os
 import re
 import shutil
 import signal
-import socket
 import statistics
 import subprocess
 import sys
@@ -16,6 +15,7 @@ from pathlib import Path
 
 from bench.live.answers import ask
 from server.places import PROJECT
+from server.processes import free_port
 
 SERVER_CORE, LOAD_CORE = 0, 1
 CONNECTIONS = 32
@@ -171,9 +171,3 @@ def wait_for(question: Callable[[], bool], what: str, seconds: float = 60) -> No
             pass
         time.sleep(0.1)
     raise SystemExit(f"{what} did not start")
-
-
-def free_port() -> int:
-    with socket.socket() as found:
-        found.bind(("127.0.0.1", 0))
-        return int(found.getsockname()[1])

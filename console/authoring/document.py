@@ -42,7 +42,7 @@ def document(request: HttpRequest, slug: str) -> HttpResponse:
         "topology": mark_safe(topology),  # noqa: S308
         "topology_fits": _width(topology) <= MAX_SHRUNK_WIDTH,
         "saga": mark_safe(saga_svg(record)) if record.saga.steps else "",  # noqa: S308
-        "pact_files": pacts(record),
+        "pact_files": lambda: pacts(record),
         "scenario_results": scenario_results.last_results(version),
         "sign_offs": _sign_offs(version),
     }

@@ -16,6 +16,37 @@ from registry.errors import DomainError
 from registry.record.findings import Problem
 from registry.services.monitoring import synthetic_checks
 
+TOKEN = "a token, or a client certificate with its key"  # noqa: S105
+HELP = {
+    "rest": (
+        "sends this request, and compares the response with the contract: status, schema and time",
+        "Path",
+        "A request that only reads, such as /health or /orders/ord_1, with values instead of braces.",
+        TOKEN,
+    ),
+    "graphql": ("sends a query that every GraphQL server answers", "Path", "GraphQL needs none.", TOKEN),
+    "grpc": (
+        "asks the server's standard health service",
+        "Service",
+        "Its full name, such as stock.v1.Stock. Leave it empty to check the whole server.",
+        TOKEN,
+    ),
+    "websocket": ("opens a connection and sends a ping", "Path", "Leave it empty to use the base URL.", TOKEN),
+    "amqp": (
+        "signs in to the broker and checks that the exchange exists. It sends and reads no messages",
+        "Broker",
+        "The name of a RabbitMQ broker in this environment. Leave it empty if there is only one.",
+        "user:password, or a client certificate with its key",
+    ),
+    "file": (
+        "lists the folder, and compares the time of the newest file with the schedule. It opens no files",
+        "Folder",
+        "Another folder on the same server, such as /staging/out. Leave it empty to use the contract's location.",
+        "user:password",
+    ),
+}
+"""For each protocol: what the check does, the label and help of `path`, and what the secret contains."""
+
 
 @require_http_methods(["GET", "HEAD", "POST"])
 def edit(request: HttpRequest, slug: str, environment: str, contract: str) -> HttpResponse:
@@ -24,14 +55,7 @@ def edit(request: HttpRequest, slug: str, environment: str, contract: str) -> Ht
     permissions.require_check_keeper(by, integration)
     if integration.in_force is None:
         raise Http404("No version is approved yet.")
-    found = next(
-        (
-            each
-            for each in synthetic_checks.possible(integration, integration.in_force.record)
-            if (each.environment.slug, each.contract) == (environment, contract)
-        ),
-        None,
-    )
+    found = synthetic_checks.find(integration, environment, contract)
     if found is None:
         raise Http404("The approved version has no such contract in this environment.")
     path, secret = found.path, found.check.secret if found.check else ""
@@ -52,6 +76,7 @@ def edit(request: HttpRequest, slug: str, environment: str, contract: str) -> Ht
             return redirect(f"{reverse('monitoring', args=[slug])}#checks")
     context = subject.head(integration, by=by, tab="monitoring") | {
         "found": found,
+        "help": dict(zip(("does", "label", "path", "secret"), HELP[found.protocol], strict=True)),
         "path": path,
         "secret": secret,
         "problems": {each.path: each for each in problems},

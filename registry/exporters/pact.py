@@ -6,6 +6,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass, field
 from typing import Any
 
+from ..definitions import paths
 from ..record import DesignRecord
 from ..record.contracts import Operation, Response
 from ..record.events import Event
@@ -17,7 +18,6 @@ JSON = "application/json"
 CLOUD_EVENT = "application/cloudevents+json"
 BY_TYPE = {"$": {"combine": "AND", "matchers": [{"match": "type"}]}}
 """Values may differ from the example, but not their types."""
-_PARAMETER = re.compile(r"\{([^}]+)\}")
 
 
 @dataclass(slots=True)
@@ -88,9 +88,8 @@ def _request(operation: Operation) -> dict[str, Any] | None:
     request: dict[str, Any] = {"method": operation.method, "path": _filled(path, example)}
     if query and "{" not in query:
         request["query"] = {name: [value] for name, _, value in (each.partition("=") for each in query.split("&"))}
-    if _PARAMETER.search(path):
-        pattern = "".join("[^/]+" if at % 2 else re.escape(piece) for at, piece in enumerate(_PARAMETER.split(path)))
-        rule = {"combine": "AND", "matchers": [{"match": "regex", "regex": f"^{pattern}$"}]}
+    if paths.PARAMETER.search(path):
+        rule = {"combine": "AND", "matchers": [{"match": "regex", "regex": f"^{paths.pattern(path)}$"}]}
         request["matchingRules"] = {"path": rule}
     if (body := _loaded(operation.request_example)) is not None:
         request |= _body(body, JSON)
@@ -134,7 +133,7 @@ def _filled(path: str, example: Any) -> str:
     def value(found: re.Match[str]) -> str:
         return re.sub(r"[^A-Za-z0-9_.~-]", "-", str(known.get(found[1], found[1]))) or found[1]
 
-    return _PARAMETER.sub(value, path)
+    return paths.PARAMETER.sub(value, path)
 
 
 def _loaded(text: str | None) -> Any:

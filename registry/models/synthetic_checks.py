@@ -36,7 +36,7 @@ class SyntheticCheck(models.Model):
     environment = models.ForeignKey(Environment, on_delete=models.CASCADE, related_name="+")
     contract = models.CharField(max_length=100)
     path = models.CharField(max_length=2_000, blank=True)
-    """The path and query below the contract's base URL."""
+    """The path and query below the contract's base URL, or the gRPC service, the broker or the folder."""
     secret = models.CharField(max_length=100, blank=True)
     """The name of the file that contains the credential."""
     started_by = models.ForeignKey(Person, on_delete=models.PROTECT, related_name="+")
@@ -69,7 +69,6 @@ class SyntheticCheckHour(models.Model):
     hour = models.DateTimeField()
     passed = models.PositiveIntegerField()
     failed = models.PositiveIntegerField()
-    total_ms = models.PositiveBigIntegerField()
 
     class Meta:
         constraints = (models.UniqueConstraint(fields=("synthetic_check", "hour"), name="synthetic_check_hour_once"),)

@@ -82,11 +82,8 @@ def recorded(subject: Subject) -> Iterator[tuple[str, str]]:
     """Yield the metrics that the registry computes, with their expressions."""
     for name in dict.fromkeys(each.name or "" for each in subject.record.monitoring.metrics):
         signal = signal_of(name)
-        if signal is SIGNALS["consumer_lag"] and NAME.fullmatch(name):
-            # The alert also covers the same metric of services, for brokers that the registry doesn't know.
-            yield name, f"sum by (integration, environment) (registry_consumer_lag{subject.selector})"
-        elif signal.computed and NAME.fullmatch(name):
-            yield name, signal.computed(subject.selector)
+        if (expression := signal.computed or signal.also_computed) and NAME.fullmatch(name):
+            yield name, expression(subject.selector)
 
 
 def ratio(window: str) -> str:

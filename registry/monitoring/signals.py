@@ -25,6 +25,8 @@ class Signal:
     """Words that name it in the condition of an alert route."""
     computed: Callable[[str], str] | None = None
     """Return the PromQL expression for a selector. None if services export the metric themselves."""
+    also_computed: Callable[[str], str] | None = None
+    """The expression for a metric that services may export too. Its alert covers the values of both."""
     is_measured: bool = False
     """Whether the value is a fraction, which never equals a threshold exactly."""
     least: Decimal | None = None
@@ -90,7 +92,8 @@ SIGNALS = {
         frozenset({"dlq", "dead", "deadletter", "deadletters"}), _depth, least=Decimal(0),
     ),
     "consumer_lag": Signal(
-        "IntegrationConsumerLag", "consumer lag", "", (), frozenset({"lag", "lagging", "backlog"}), least=Decimal(0)
+        "IntegrationConsumerLag", "consumer lag", "", (), frozenset({"lag", "lagging", "backlog"}), least=Decimal(0),
+        also_computed=lambda selector: f"sum by (integration, environment) (registry_consumer_lag{selector})",
     ),
 }  # fmt: skip
 """The metrics of the template, by the end of their names."""

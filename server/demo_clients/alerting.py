@@ -19,7 +19,7 @@ from urllib.parse import quote, unquote
 import yaml
 
 from server.embedded import server_environment
-from server.processes import spawn, start_until_ready, stop
+from server.processes import free_port, spawn, start_until_ready, stop
 
 INTERVAL = "2s"
 
@@ -64,7 +64,7 @@ def alerting(
     folder.mkdir(parents=True, exist_ok=True)
     with ExitStack() as stack:
         receiver = stack.enter_context(_receiver(tell))
-        alerts, metrics = _free_port(), _free_port()
+        alerts, metrics = free_port(), free_port()
         own = _alertmanager(yaml.safe_load(routes), receiver, registry, token)
         _write(folder / "alertmanager.yml", own)
         (folder / "rules.yml").write_text(rules, encoding="utf-8")
@@ -147,12 +147,6 @@ def _listens(port: int) -> bool:
     with socket.socket() as trial:
         trial.settimeout(0.5)
         return trial.connect_ex(("127.0.0.1", port)) == 0
-
-
-def _free_port() -> int:
-    with socket.socket() as trial:
-        trial.bind(("127.0.0.1", 0))
-        return int(trial.getsockname()[1])
 
 
 def _write(file: Path, content: dict[str, Any]) -> None:

@@ -23,10 +23,9 @@ import pytest
 
 from server.embedded import Postgres, Valkey
 from server.places import PROJECT
-from server.processes import Process, spawn
+from server.processes import Process, free_port, spawn
 from tests.faults import migrated
 from tests.server.front.conftest import Reader, get, until
-from tests.server.test_supervise import free_port
 
 pytestmark = pytest.mark.faults
 

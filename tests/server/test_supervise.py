@@ -17,6 +17,7 @@ import pytest
 
 from server.embedded import Postgres
 from server.places import PROJECT
+from server.processes import free_port
 from server.unprivileged import postgres_home
 from tests.faults import migrated
 
@@ -262,9 +263,3 @@ def try_to_kill(pid: int) -> None:
         os.kill(pid, signal.SIGKILL)
     except ProcessLookupError:
         return
-
-
-def free_port() -> int:
-    with socket.socket() as found:
-        found.bind(("127.0.0.1", 0))
-        return int(found.getsockname()[1])

@@ -22,6 +22,7 @@ from registry.models import (
     ScenarioResult,
     SyntheticCheck,
 )
+from registry.models.versions import Version
 from registry.services.live import board, releases
 
 State = Literal["passed", "failed", "not_checked"]
@@ -113,7 +114,7 @@ def _instances(integration: Integration, revision: Revision, source: Environment
 
 def _tests(revision: Revision) -> Check:
     """Check the results of the version's scenarios and Pact files that CI reported."""
-    results = ScenarioResult.objects.filter(revision=revision, content_hash=revision.content_hash)
+    results = ScenarioResult.objects.of_version(Version(revision.version, revision))
     outcomes = dict(results.values_list("scenario", "outcome"))
     failed = sorted(title for title, outcome in outcomes.items() if outcome == ScenarioResult.Outcome.FAILED)
     if failed:

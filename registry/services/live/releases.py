@@ -73,8 +73,18 @@ def roll_back(release: Release, *, by: Person, reason: str, seen: int | None = N
     assert before is not None
     if before.revision_id == held.pk:
         raise Conflict(f"{release.environment.name} serves {held.version} already.", "Choose an older release.")
-    made = _released(held, release.environment, Release.Kind.ROLLED_BACK, before, by=by, reason=reason)
-    notices.rolled_back(made, before)
+    return return_to(held, release.environment, before, by=by, reason=reason)
+
+
+def return_to(
+    revision: Revision, environment: Environment, before: Release, *, by: Person, reason: str, alert: str = ""
+) -> Release:
+    """Make and announce the release of a roll-back. If an alert caused it, the event's actor is the registry."""
+    [made] = issue(revision, [environment], kind=Release.Kind.ROLLED_BACK, by=by, at=timezone.now(), reason=reason)
+    tell(
+        _EVENTS[Release.Kind.ROLLED_BACK], made, before, by=None if alert else by, **({"alert": alert} if alert else {})
+    )
+    notices.rolled_back(made, before, is_automatic=bool(alert))
     return made
 
 

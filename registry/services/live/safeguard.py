@@ -4,13 +4,11 @@ from dataclasses import dataclass
 from datetime import timedelta
 
 from django.db import transaction
-from django.utils import timezone
 
 from registry.errors import DomainError
 from registry.models import Alert, Release
 from registry.services import locks
 from registry.services.live import releases
-from registry.services.notifications import notices
 
 SOON = timedelta(minutes=30)
 CRITICAL = "critical"
@@ -64,12 +62,9 @@ def _roll_back(alert: Alert) -> Release | None:
     reason = f"{alert.name} started {found.minutes(alert)} minutes after release {found.release.number}."[:500]
     revision = found.before.revision
     revision.integration = alert.integration
-    [made] = releases.issue(
-        revision, [found.release.environment], kind=Release.Kind.ROLLED_BACK, by=by, at=timezone.now(), reason=reason
+    return releases.return_to(
+        revision, found.release.environment, found.release, by=by, reason=reason, alert=alert.name
     )
-    releases.tell("release.rolled_back", made, found.release, by=None, alert=alert.name)
-    notices.rolled_back(made, found.release, is_automatic=True)
-    return made
 
 
 def _is_soon(alert: Alert, release: Release) -> bool:

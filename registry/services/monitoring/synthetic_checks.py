@@ -3,16 +3,18 @@
 import re
 from collections.abc import Iterable
 from dataclasses import dataclass
-from datetime import datetime, timedelta
+from datetime import timedelta
 from typing import Literal
 
 from django.db import transaction
-from django.db.models import Sum
+from django.db.models import F, Q, Sum
+from django.db.models.functions import Round
 from django.utils import timezone
 
 from registry import permissions
 from registry.errors import Conflict
 from registry.models import (
+    Broker,
     Environment,
     Integration,
     Person,
@@ -21,10 +23,11 @@ from registry.models import (
     SyntheticCheckOutage,
 )
 from registry.monitoring.synthetic_requests import (
-    CHECKED,
+    Brokers,
     CannotCheck,
     SyntheticRequest,
     default_path,
+    environments_of,
     synthetic_request,
 )
 from registry.record import DesignRecord
@@ -43,6 +46,7 @@ class Possible:
 
     environment: Environment
     contract: str
+    protocol: str
     path: str
     request: SyntheticRequest | None
     """None if it can't be checked."""
@@ -80,16 +84,18 @@ def start(
         reading.refuse("secret", "is not the name of a file", "Use letters, digits, dots, hyphens and underscores.")
     reading.done()
     try:
-        synthetic_request(held.in_force.record, contract, environment.slug, path)
+        synthetic_request(
+            held.in_force.record, contract, environment.slug, path, amqp_brokers().get(environment.pk, ())
+        )
     except CannotCheck as why:
-        reading.refuse("path", str(why)[:1].lower() + str(why)[1:].rstrip("."), "Change the design record first.")
+        reading.refuse("path", str(why)[:1].lower() + str(why)[1:].rstrip("."), "Then start the check again.")
         reading.done()
     now = timezone.now()
     started = {"path": path, "secret": secret, "started_by": by, "started_at": now, "due_at": now}
     check, _ = SyntheticCheck.objects.update_or_create(
         integration=held, environment=environment, contract=contract, defaults=started
     )
-    _tell("check.started", check, {"path": path, "secret": secret}, by=by)
+    tell("check.started", check, {"path": path, "secret": secret}, by=by)
     return check
 
 
@@ -104,33 +110,45 @@ def stop(check: SyntheticCheck, *, by: Person) -> None:
     held.due_at, held.outcome = None, ""
     held.save(update_fields=("due_at", "outcome"))
     SyntheticCheckOutage.objects.filter(synthetic_check=held, ended_at__isnull=True).update(ended_at=timezone.now())
-    _tell("check.stopped", held, {}, by=by)
+    tell("check.stopped", held, {}, by=by)
 
 
 def possible(integration: Integration, record: DesignRecord) -> list[Possible]:
-    """Return each REST or GraphQL contract in each environment with a base URL, with the results of its check."""
+    """Return each contract in each of its environments, with the results of its check."""
     environments = {each.slug: each for each in Environment.objects.all()}
     checks = {
         (each.environment.slug, each.contract): each
         for each in SyntheticCheck.objects.filter(integration=integration).select_related("environment", "started_by")
     }
-    keys = [each.pk for each in checks.values()]
-    now = timezone.now()
-    day, month = _passed(keys, now - DAY), _passed(keys, now - MONTH)
+    passed = _passed([each.pk for each in checks.values()])
+    brokers = amqp_brokers() if any(each.protocol == "amqp" for each in record.contracts) else {}
     found = []
-    for contract in (each for each in record.contracts if each.protocol in CHECKED):
-        named = dict.fromkeys(each.environment for each in contract.base_urls if each.environment in environments)
-        for slug in named:
-            check = checks.get((slug or "", contract.name or ""))
+    for contract in record.contracts:
+        for slug in environments_of(contract, list(environments)):
+            place, name = environments[slug], contract.name or ""
+            check = checks.get((slug, name))
             path = check.path if check else default_path(contract)
             request, why_not = None, ""
             try:
-                request = synthetic_request(record, contract.name or "", slug or "", path)
+                request = synthetic_request(record, name, slug, path, brokers.get(place.pk, ()))
             except CannotCheck as why:
                 why_not = str(why)
-            key = check.pk if check else 0
-            place, name = environments[slug or ""], contract.name or ""
-            found.append(Possible(place, name, path, request, why_not, check, day.get(key), month.get(key)))
+            day, month = passed.get(check.pk if check else 0, (None, None))
+            found.append(Possible(place, name, contract.protocol or "rest", path, request, why_not, check, day, month))
+    return found
+
+
+def find(integration: Integration, environment: str, contract: str) -> Possible | None:
+    """Return one contract of the version in force, in one environment."""
+    found = possible(integration, integration.in_force.record) if integration.in_force else []
+    return next((each for each in found if (each.environment.slug, each.contract) == (environment, contract)), None)
+
+
+def amqp_brokers() -> dict[int, Brokers]:
+    """Return the brokers that checks of AMQP contracts can use, by environment."""
+    found: dict[int, Brokers] = {}
+    for each in Broker.objects.filter(kind=Broker.Kind.RABBITMQ, is_active=True):
+        found[each.environment_id] = (*found.get(each.environment_id, ()), (each.slug, each.url))
     return found
 
 
@@ -140,16 +158,21 @@ def outages(integration: Integration, limit: int = 20) -> Iterable[SyntheticChec
     return found.select_related("synthetic_check__environment")[:limit]
 
 
-def _passed(keys: list[int], since: datetime) -> dict[int, float]:
-    """Return the percentage of runs that passed, by check."""
-    if not keys:
-        return {}
-    hours = SyntheticCheckHour.objects.filter(synthetic_check__in=keys, hour__gte=since)
-    summed = hours.values_list("synthetic_check").annotate(passed=Sum("passed"), failed=Sum("failed"))
-    return {key: round(100 * passed / (passed + failed), 2) for key, passed, failed in summed}
+def _passed(keys: list[int]) -> dict[int, tuple[float | None, float | None]]:
+    """Return the percentage of runs that passed in the last day and month, by check."""
+    now = timezone.now()
+    hours = SyntheticCheckHour.objects.filter(synthetic_check__in=keys, hour__gte=now - MONTH)
+
+    def percent(period: timedelta) -> Round:
+        within = Q(hour__gte=now - period)
+        return Round(100.0 * Sum("passed", filter=within) / Sum(F("passed") + F("failed"), filter=within), 2)
+
+    summed = hours.values_list("synthetic_check").annotate(day=percent(DAY), month=percent(MONTH))
+    return {key: (day, month) for key, day, month in summed}
 
 
-def _tell(kind: str, check: SyntheticCheck, data: dict[str, str], *, by: Person) -> None:
+def tell(kind: str, check: SyntheticCheck, data: dict[str, str], *, by: Person | None) -> None:
+    """Record an event of a check."""
     told = {"environment": check.environment.slug, "contract": check.contract, **data}
     subject = f"integration/{check.integration.slug}"
     events.record(kind, by=by, integration=check.integration, subject=subject, data=told)

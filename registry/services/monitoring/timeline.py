@@ -4,6 +4,7 @@ import heapq
 from collections.abc import Iterator
 from dataclasses import dataclass
 from datetime import datetime
+from operator import attrgetter
 from typing import Any
 
 from registry.models import Alert, Environment, Integration, RedriveJob, Release, SyntheticCheckOutage
@@ -53,10 +54,7 @@ def latest(
         wanted: dict[str, Any] = {f"{time}__gt": since, f"{time}__lte": until, place: environment}
         rows = rows.filter(**{name: value for name, value in wanted.items() if value is not None})
         for row in rows.order_by(f"-{time}", "-pk")[:limit]:
-            where = row
-            for step in place.split("__"):
-                where = getattr(where, step)
-            yield Moment(getattr(row, time), kind, where, row)
+            yield Moment(getattr(row, time), kind, attrgetter(place.replace("__", "."))(row), row)
 
     merged = heapq.merge(*(moments(*each) for each in found), key=lambda each: each.at, reverse=True)
     return [moment for moment, _ in zip(merged, range(limit), strict=False)]

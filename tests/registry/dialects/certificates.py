@@ -55,6 +55,12 @@ def _signed(
         .not_valid_before(now - datetime.timedelta(hours=1))
         .not_valid_after(now + datetime.timedelta(hours=1))
         .add_extension(x509.BasicConstraints(ca=is_authority, path_length=None), critical=True)
+        # Python 3.13 and later require these extensions.
+        .add_extension(x509.SubjectKeyIdentifier.from_public_key(key.public_key()), critical=False)
+        .add_extension(x509.AuthorityKeyIdentifier.from_issuer_public_key(by.public_key()), critical=False)
+        .add_extension(
+            x509.KeyUsage(True, False, False, False, False, is_authority, False, False, False), critical=True
+        )
     )
     if not is_authority:
         made = made.add_extension(x509.SubjectAlternativeName([_alternative(subject)]), critical=False)

@@ -92,11 +92,12 @@ def test_graphql_is_asked_what_every_server_answers() -> None:
     ("contract", "environment", "path", "why"),
     [
         ({"name": "other"}, "production", "/", wording("no-such-contract")),
-        ({"protocol": "grpc"}, "production", "/", wording("only-rest-and-graphql")),
+        ({"protocol": "amqp"}, "production", "", wording("no-amqp-broker")),
+        ({"protocol": "file", "definition": {"location": "file:///srv"}}, "staging", "", wording("unknown-location")),
         ({}, "staging", "/", wording("no-base-url")),
         ({}, "production", "", wording("no-get-operation")),
     ],
-    ids=["contract", "protocol", "environment", "path"],
+    ids=["contract", "broker", "location", "environment", "path"],
 )
 def test_what_cannot_be_checked_says_why(contract: dict[str, str], environment: str, path: str, why: str) -> None:
     with pytest.raises(CannotCheck, match=re.escape(why)):
@@ -126,3 +127,17 @@ def test_no_check_runs_more_than_once_a_minute() -> None:
 
 def test_a_schedule_that_has_ended_is_replaced_by_the_usual_one() -> None:
     assert next_run("R2/2020-01-01T00:00:00Z/P1D", NOON, 0) - NOON == timedelta(minutes=4, seconds=30)
+
+
+def test_one_of_several_brokers_must_be_named() -> None:
+    made, brokers = record(protocol="amqp"), (("east", "amqp://east.example"), ("west", "amqp://west.example"))
+    assert synthetic_request(made, "orders", "production", "west", brokers).url == "amqp://west.example"
+    for name in ("", "north"):
+        with pytest.raises(CannotCheck, match="east, west"):
+            synthetic_request(made, "orders", "production", name, brokers)
+
+
+def test_another_folder_is_on_the_same_server() -> None:
+    made = record(protocol="file", definition={"location": "sftp://me:secret@files.example/out"})
+    assert synthetic_request(made, "orders", "staging", "").url == "sftp://files.example/out"
+    assert synthetic_request(made, "orders", "staging", "@other.example").url == "sftp://files.example/@other.example"

@@ -23,6 +23,7 @@ from typing import Any
 import pytest
 
 from server.processes import Process, kill_group, last_lines, spawn, stop, stop_all
+from server.processes import free_port as free_port
 from tests import tools
 
 RABBITMQ = Path("/usr/lib/rabbitmq/bin/rabbitmq-server")
@@ -76,13 +77,6 @@ def running(command: list[str], log: Path, *, answers: Callable[[], bool]) -> It
         yield
     finally:
         stop(process, by=signal.SIGTERM)
-
-
-def free_port() -> int:
-    with socket.socket() as trial:
-        trial.bind(("127.0.0.1", 0))
-        port: int = trial.getsockname()[1]
-        return port
 
 
 def listens(port: int) -> Callable[[], bool]:

@@ -13,6 +13,7 @@ from typing import Any
 import pytest
 from django.utils import timezone
 
+from registry import probes
 from registry.errors import Conflict, Invalid, NotAllowed
 from registry.models import Event, Integration, Person, SyntheticCheck, SyntheticCheckHour, SyntheticCheckOutage
 from registry.monitoring.synthetic_requests import SyntheticRequest
@@ -176,8 +177,9 @@ def test_internal_addresses_are_not_called(check: SyntheticCheck, provider: Prov
     assert provider.requests == []
 
 
-def test_a_slow_response_fails(provider: Provider) -> None:
-    found = synthetic_runs.run(SyntheticRequest("GET", provider.url, "", "", limit_ms=0))
+def test_a_slow_response_fails(provider: Provider, settings: Any, tmp_path: Path) -> None:
+    access = probes.Access(tuple(settings.CHECK_NETWORKS), tmp_path)
+    found = probes.run(SyntheticRequest("GET", provider.url, "", "", limit_ms=0), access)
     assert found.problem
 
 

@@ -1,0 +1,12 @@
+"""Paths with parameters in braces, such as /payments/{paymentId}."""
+
+import re
+
+__all__ = ["PARAMETER", "pattern"]
+
+PARAMETER = re.compile(r"\{([^}]+)\}")
+
+
+def pattern(path: str) -> str:
+    """Return the regular expression for the path with any values."""
+    return "[^/]+".join(map(re.escape, PARAMETER.split(path)[::2]))

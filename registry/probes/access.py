@@ -1,0 +1,70 @@
+"""What a probe may connect to, and the credential that it presents."""
+
+import ssl
+from dataclasses import dataclass, field
+from pathlib import Path
+from urllib.parse import urlsplit
+
+from registry.monitoring.synthetic_requests import SyntheticRequest
+from registry.outgoing_http import Failed, Network, checked_address
+
+PORTS = {"http": 80, "https": 443, "amqp": 5672, "amqps": 5671, "sftp": 22, "ftp": 21, "ftps": 21}
+
+
+@dataclass(frozen=True, slots=True)
+class Access:
+    """The allowed internal networks, and the secret of one check."""
+
+    networks: tuple[Network, ...]
+    folder: Path
+    """The integration's own folder of secrets, so that no check can send the secret of another."""
+    name: str = ""
+    secret: str = field(default="", repr=False)
+
+    @classmethod
+    def read(cls, networks: tuple[Network, ...], folder: Path, name: str) -> "Access":
+        """Read the secret with this name, if there is one. Raises OSError or ValueError."""
+        return cls(networks, folder, name, (folder / name).read_text("utf-8").strip() if name else "")
+
+    @property
+    def certificate(self) -> Path | None:
+        """The file of the secret, if it has a client certificate with its key."""
+        return self.folder / self.name if "-----BEGIN CERTIFICATE-----" in self.secret else None
+
+    @property
+    def authorities(self) -> Path | None:
+        """The certificates to trust instead of the system's."""
+        file = self.folder / "ca.pem"
+        return file if file.is_file() else None
+
+    def address(self, url: str) -> tuple[str, int]:
+        """Return the IP address and the port to connect to. Raises Refused or Failed."""
+        parts = urlsplit(url)
+        port = parts.port or PORTS[parts.scheme]
+        return checked_address(parts.hostname or "", port, self.networks), port
+
+    def tls(self) -> ssl.SSLContext:
+        context = ssl.create_default_context(cafile=self.authorities)
+        if self.certificate:
+            context.load_cert_chain(self.certificate, password="")
+        return context
+
+    def headers(self, request: SyntheticRequest) -> dict[str, str]:
+        """Return the header with the credential, if the secret is a token."""
+        if not self.secret or self.certificate:
+            return {}
+        # Libraries would quote an invalid value in their error.
+        if not (self.secret.isascii() and self.secret.isprintable()):
+            raise Failed(f"The secret {self.name} must be one line of ASCII text, or a certificate with its key.")
+        return {request.header or "Authorization": f"{request.scheme} {self.secret}".strip()}
+
+    def login(self) -> tuple[str, str]:
+        """Return the user name, and the password or key."""
+        user, colon, password = self.secret.partition(":")
+        if not colon or not user.isprintable():
+            raise Failed("The check needs a secret with user:password.")
+        return user, password.strip("\r\n")
+
+
+def authority(host: str, port: int) -> str:
+    return f"[{host}]:{port}" if ":" in host else f"{host}:{port}"

@@ -1,0 +1,50 @@
+"""Lists a folder on an FTP server. With ftps://, both connections use TLS (RFC 4217)."""
+
+import ftplib
+import ssl
+import time
+from collections.abc import Iterator
+from contextlib import closing
+from datetime import UTC, datetime
+from urllib.parse import unquote, urlsplit
+
+from registry.monitoring.synthetic_requests import SyntheticRequest
+from registry.probes import folders
+from registry.probes.access import Access
+
+UNKNOWN_COMMAND = ("500", "502")
+
+
+def probe(request: SyntheticRequest, access: Access) -> None:
+    parts, deadline = urlsplit(request.url), time.monotonic() + request.limit_s
+    is_secure = parts.scheme == "ftps"
+    with closing(ftplib.FTP_TLS(context=access.tls(), timeout=request.limit_s)) as client:  # noqa: S321
+        # Data connections go to this address too, whichever one the server names.
+        client.connect(*access.address(request.url))
+        client.host = parts.hostname or ""
+        user, password = access.login() if access.secret else ("", "")
+        client.login(user, password, secure=is_secure)
+        if is_secure:
+            client.prot_p()
+        client.cwd(unquote(parts.path) or ".")
+        try:
+            folders.require_recent(request, _files(client, deadline))
+        except ftplib.error_perm as refusal:
+            # Older servers can't list times. The folder exists, and nothing more is known.
+            if not str(refusal).startswith(UNKNOWN_COMMAND):
+                raise
+
+
+def _files(client: ftplib.FTP_TLS, deadline: float) -> Iterator[tuple[str, datetime]]:
+    """Read the listing line by line. `FTP.mlsd` has no limit, and doesn't resume the TLS session as servers require."""
+    line, _ = ftplib.FTP.ntransfercmd(client, "MLSD")  # noqa: S321
+    if isinstance(client.sock, ssl.SSLSocket):
+        line = client.context.wrap_socket(line, server_hostname=client.host, session=client.sock.session)
+    with line, line.makefile(encoding="utf-8", errors="replace") as listing:
+        while entry := listing.readline(client.maxline).rstrip("\r\n"):
+            if time.monotonic() > deadline:
+                raise TimeoutError
+            described, _, name = entry.partition(" ")
+            facts = dict(each.partition("=")[::2] for each in described.lower().split(";"))
+            if facts.get("type") == "file" and "modify" in facts:
+                yield name, datetime.strptime(facts["modify"][:14], "%Y%m%d%H%M%S").replace(tzinfo=UTC)

@@ -1,0 +1,55 @@
+"""Lists a folder on an SFTP server whose host key the operator has stored."""
+
+import asyncio
+import logging
+import socket
+from datetime import UTC, datetime
+from urllib.parse import unquote, urlsplit
+
+import asyncssh
+
+from registry.monitoring.synthetic_requests import SyntheticRequest
+from registry.outgoing_http import Failed
+from registry.probes import folders
+from registry.probes.access import Access
+
+asyncssh.set_log_level(logging.WARNING)
+
+
+def probe(request: SyntheticRequest, access: Access) -> None:
+    with socket.create_connection(access.address(request.url), request.limit_s) as line:
+        try:
+            listed = asyncio.run(asyncio.wait_for(_list(request.url, line, access), request.limit_s))
+        except asyncssh.HostKeyNotVerifiable:
+            raise Failed(
+                f"The server's host key is not in {access.folder.name}/known_hosts in CHECK_SECRETS."
+            ) from None
+    folders.require_recent(request, listed)
+
+
+async def _list(url: str, line: socket.socket, access: Access) -> list[tuple[str, datetime]]:
+    parts, known = urlsplit(url), access.folder / "known_hosts"
+    user, secret = access.login()
+    is_key = secret.startswith("-----BEGIN")
+    connecting = asyncssh.connect(
+        parts.hostname or "",
+        parts.port or 22,
+        sock=line,
+        known_hosts=asyncssh.import_known_hosts(known.read_text("utf-8") if known.exists() else ""),
+        username=user,
+        password=None if is_key else secret,
+        client_keys=[asyncssh.import_private_key(secret)] if is_key else None,
+        # Use nothing of the account that runs the worker.
+        config=None,
+        agent_path=None,
+        gss_host=None,
+        x509_trusted_certs=None,
+    )
+    listed = []
+    async with connecting as connection, connection.start_sftp_client(path_errors="replace") as client:
+        async for each in client.scandir(unquote(parts.path) or "."):
+            if each.attrs.mtime is not None and each.attrs.type != asyncssh.FILEXFER_TYPE_DIRECTORY:
+                listed.append((str(each.filename), datetime.fromtimestamp(each.attrs.mtime, UTC)))
+            if len(listed) >= folders.MAX_FILES:
+                break
+    return listed
