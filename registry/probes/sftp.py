@@ -2,7 +2,6 @@
 
 import asyncio
 import logging
-import socket
 from datetime import UTC, datetime
 from urllib.parse import unquote, urlsplit
 
@@ -17,24 +16,20 @@ asyncssh.set_log_level(logging.WARNING)
 
 
 def probe(request: SyntheticRequest, access: Access) -> None:
-    with socket.create_connection(access.address(request.url), request.limit_s) as line:
-        try:
-            listed = asyncio.run(asyncio.wait_for(_list(request.url, line, access), request.limit_s))
-        except asyncssh.HostKeyNotVerifiable:
-            raise Failed(
-                f"The server's host key is not in {access.folder.name}/known_hosts in CHECK_SECRETS."
-            ) from None
+    try:
+        listed = asyncio.run(asyncio.wait_for(_list(request.url, access), request.limit_s))
+    except asyncssh.HostKeyNotVerifiable:
+        raise Failed(f"The server's host key is not in {access.folder.name}/known_hosts in CHECK_SECRETS.") from None
     folders.require_recent(request, listed)
 
 
-async def _list(url: str, line: socket.socket, access: Access) -> list[tuple[str, datetime]]:
+async def _list(url: str, access: Access) -> list[tuple[str, datetime]]:
     parts, known = urlsplit(url), access.folder / "known_hosts"
     user, secret = access.login()
     is_key = secret.startswith("-----BEGIN")
     connecting = asyncssh.connect(
-        parts.hostname or "",
-        parts.port or 22,
-        sock=line,
+        *access.address(url),
+        host_key_alias=parts.hostname,
         known_hosts=asyncssh.import_known_hosts(known.read_text("utf-8") if known.exists() else ""),
         username=user,
         password=None if is_key else secret,

@@ -174,6 +174,7 @@ def test_sftp(check: Check, folder: Path, tmp_path: Path) -> None:
     async def serving() -> None:
         async with asyncssh.listen(
             "127.0.0.1",
+            0,
             server_factory=Passwords,
             server_host_keys=[host],
             authorized_client_keys=asyncssh.import_authorized_keys(own.export_public_key().decode()),
