@@ -18,6 +18,7 @@ from registry.services.monitoring import (
     synthetic_runs,
 )
 from registry.services.notifications import deliveries
+from registry.services.operations import clean_up
 from registry.services.review import reminders
 
 
@@ -133,3 +134,8 @@ def drive_redrives() -> None:
 @shared_task(name="registry.tasks.check_books")  # type: ignore[untyped-decorator]
 def check_books() -> None:
     ledger.check()
+
+
+@shared_task(name="registry.tasks.clean_up_old")  # type: ignore[untyped-decorator]
+def clean_up_old() -> None:
+    clean_up.prune()

@@ -7,7 +7,7 @@ import time
 
 from server.places import PROJECT, VENV
 
-TYPED = ("registry", "console", "api", "server", "bench", "tests", "sdk", "manage.py")
+TYPED = ("registry", "console", "api", "server", "bench", "tests", "sdk", "deploy/package", "manage.py")
 
 
 def commands() -> dict[str, list[str]]:

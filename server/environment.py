@@ -3,6 +3,7 @@
 import contextlib
 import ipaddress
 import os
+import re
 import secrets
 from dataclasses import dataclass
 from pathlib import Path
@@ -40,12 +41,35 @@ def flag(name: str, *, default: bool) -> bool:
     raise BadEnvironment(f"{name} is {value!r}; write 1 or 0.")
 
 
-def number(name: str, *, default: int) -> int:
+def number(name: str, *, default: int, least: int | None = None) -> int:
     value = env(name, str(default))
     try:
-        return int(value)
+        found = int(value)
     except ValueError:
         raise BadEnvironment(f"{name} is {value!r}; write a whole number.") from None
+    if least is not None and found < least:
+        raise BadEnvironment(f"{name} is {found}; write {least} or more.")
+    return found
+
+
+def require_keys(name: str, *keys: str) -> None:
+    if not all(re.fullmatch(r"\s*[0-9a-fA-F]{64}\s*", each) for each in keys):
+        raise BadEnvironment(f"{name} must have 64 hexadecimal digits per key.")
+
+
+def read_file(file: Path) -> dict[str, str]:
+    """Read lines of NAME=value. Values may be in quotes, and nothing in them is replaced."""
+    try:
+        lines = file.read_text(encoding="utf-8-sig").splitlines()
+    except (OSError, ValueError) as problem:
+        raise BadEnvironment(f"{file} cannot be read: {getattr(problem, 'strerror', 'it is not UTF-8')}") from None
+    values = {}
+    for at, line in enumerate(map(str.strip, lines), 1):
+        if found := re.fullmatch(r"""(\w+)=(["']?)([^\0]*)\2""", line):
+            values[found[1]] = found[3]
+        elif line and not line.startswith("#"):
+            raise BadEnvironment(f"Line {at} of {file} is not NAME=value.")
+    return values
 
 
 def words(name: str, *, default: str | None = "") -> list[str]:

@@ -1,14 +1,33 @@
 """The locations of files and sockets. Uses only the standard library, because it is read before the installation."""
 
 import hashlib
+import os
 import tempfile
 from pathlib import Path
 
+from server.environment import env
+
 PROJECT = Path(__file__).resolve().parent.parent
 VENV = PROJECT / ".venv"
+IS_INSTALLED = not (PROJECT / "manage.py").exists()
+"""Whether this is an installed package, which must not write to its own folder."""
 
 # The path of a socket can have 107 bytes. The longest name that PostgreSQL adds is "/.s.PGSQL.5432".
 MAX_SOCKET_FOLDER_LENGTH = 107 - len("/.s.PGSQL.5432")
+
+
+def state_folder() -> Path:
+    """Return the folder for data, logs and other files of running processes."""
+    if named := env("STATE_DIR", ""):
+        return Path(named).resolve()
+    if IS_INSTALLED:
+        return Path(os.environ.get("XDG_STATE_HOME") or Path.home() / ".local/state", "integration-registry").resolve()
+    return (PROJECT / "var").resolve()
+
+
+def servers_folder() -> Path:
+    """Return the folder that PostgreSQL and Valkey are installed to."""
+    return (state_folder() if IS_INSTALLED else VENV) / "servers"
 
 
 def socket_folder(state: Path) -> Path:

@@ -15,12 +15,15 @@ from django.core.management import CommandError, call_command, get_commands
 from django.db import DatabaseError, connection
 
 from server.environment import flag
+from server.programs import locked
 from server.progress import step
 
 
 def main() -> int:
     os.environ.setdefault("DJANGO_SETTINGS_MODULE", "server.settings")
     django.setup()
+    if sys.argv[1:] == ["--static"]:
+        return prepare_for_serving()
     try:
         timed("Creating tables", lambda: quietly("migrate", interactive=False))
         if settings.APP_DATABASE_URL:
@@ -34,6 +37,16 @@ def main() -> int:
         return 1
     except KeyboardInterrupt:
         return 130
+    return 0
+
+
+def prepare_for_serving() -> int:
+    """Collect the static files, unless an image brings them. Files of older versions stay for their open pages."""
+    root = Path(settings.STATIC_ROOT)
+    if not (settings.TESTING or settings.DEBUG) and (not root.exists() or os.access(root, os.W_OK)):
+        Path(settings.STATE_DIR).mkdir(parents=True, exist_ok=True, mode=0o700)
+        with locked(root):
+            prepare_static_files(clear=False)
     return 0
 
 
@@ -61,12 +74,13 @@ def demo_marker() -> Path:
     return Path(settings.STATE_DIR) / f"demo-loaded-{hashlib.sha256(repr(where).encode()).hexdigest()[:12]}"
 
 
-def prepare_static_files() -> None:
+def prepare_static_files(*, clear: bool = True) -> None:
     """Collect the static files if any has changed. Hashing and compressing them takes longer than all other steps."""
     present, collected = static_fingerprint(), Path(settings.STATE_DIR) / "static-collected"
-    if collected.exists() and collected.read_text(encoding="ascii") == present and Path(settings.STATIC_ROOT).exists():
+    manifest = Path(settings.STATIC_ROOT) / "staticfiles.json"
+    if collected.exists() and collected.read_text(encoding="ascii") == present and manifest.exists():
         return
-    timed("Collecting static files", lambda: quietly("collectstatic", interactive=False, clear=True))
+    timed("Collecting static files", lambda: quietly("collectstatic", interactive=False, clear=clear))
     collected.write_text(present, encoding="ascii")
 
 

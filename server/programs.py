@@ -10,7 +10,7 @@ from contextlib import contextmanager
 from functools import cache
 from pathlib import Path
 
-from server.places import VENV
+from server.places import servers_folder
 from server.processes import DidNotStart
 from server.progress import step
 from server.unprivileged import folder_for_servers
@@ -26,7 +26,7 @@ folder of its programs."""
 @cache
 def programs() -> Path:
     """Return the folder of the programs, after installing them if necessary."""
-    folder = folder_for_servers(VENV / "servers")
+    folder = folder_for_servers(servers_folder())
     with locked(folder):
         if not is_installed(folder):
             with step("Installing PostgreSQL and Valkey", out=sys.stderr):

@@ -15,9 +15,10 @@ from server.environment import (
     networks,
     number,
     redis_address,
+    require_keys,
     words,
 )
-from server.places import PROJECT, socket_folder
+from server.places import PROJECT, servers_folder, socket_folder, state_folder
 
 BASE_DIR = PROJECT
 MODE = env("MODE", "development")
@@ -28,7 +29,7 @@ TESTING = MODE == "test"
 DEBUG = flag("DEBUG", default=False) and not PRODUCTION
 
 # Data, logs and secrets of a development server. Nothing else is written within the project.
-STATE_DIR = Path(env("STATE_DIR", str(PROJECT / "var"))).resolve()
+STATE_DIR = state_folder()
 if not PRODUCTION:
     STATE_DIR.mkdir(parents=True, exist_ok=True, mode=0o700)
 
@@ -108,6 +109,8 @@ if _pool_size:
 else:
     DATABASES["default"] |= {"CONN_MAX_AGE": 60, "CONN_HEALTH_CHECKS": True}
 DATABASES["default"]["OPTIONS"].setdefault("connect_timeout", 5)
+_programs = servers_folder() / "bin"
+PG_BIN = env("PG_BIN", str(_programs) if not PRODUCTION and _programs.exists() else "")
 
 REDIS = redis_address(env("REDIS_URL", None if PRODUCTION else f"unix://{_sockets}/valkey.sock"))
 REDIS_URL = REDIS.client
@@ -133,6 +136,8 @@ AUTH_PASSWORD_VALIDATORS = [
 ]
 # Public keys of retired signing keys, 64 hexadecimal digits each, for verifying old signatures.
 RETIRED_PUBLIC_KEYS = words("RETIRED_PUBLIC_KEYS")
+require_keys("SIGNING_KEY", SIGNING_KEY)
+require_keys("RETIRED_PUBLIC_KEYS", *RETIRED_PUBLIC_KEYS)
 if TESTING:
     PASSWORD_HASHERS = ["django.contrib.auth.hashers.MD5PasswordHasher"]
 
@@ -145,6 +150,7 @@ CSRF_FAILURE_VIEW = "console.accounts.session.form_refused"
 
 # The number of days between reminders for a review that is not signed.
 REMIND_AFTER_DAYS = number("REMIND_AFTER_DAYS", default=3)
+NOTICE_RETENTION_DAYS = number("NOTICE_RETENTION_DAYS", default=180, least=1)
 # Internal networks that webhooks can reach, such as 10.1.0.0/16. Otherwise, only public addresses are allowed.
 WEBHOOK_NETWORKS = networks("WEBHOOK_NETWORKS")
 PROMETHEUS_URL = env("PROMETHEUS_URL", "")
@@ -174,7 +180,8 @@ SECURE_CROSS_ORIGIN_OPENER_POLICY = "same-origin"
 if PRODUCTION:
     SESSION_COOKIE_SECURE = CSRF_COOKIE_SECURE = flag("HTTPS", default=True)
     SECURE_HSTS_SECONDS = number("HSTS_SECONDS", default=365 * 24 * 60 * 60) if SESSION_COOKIE_SECURE else 0
-    SECURE_HSTS_INCLUDE_SUBDOMAINS = SECURE_HSTS_PRELOAD = False
+    SECURE_HSTS_INCLUDE_SUBDOMAINS = flag("HSTS_SUBDOMAINS", default=False)
+    SECURE_HSTS_PRELOAD = flag("HSTS_PRELOAD", default=False)
     SECURE_SSL_REDIRECT = flag("HTTPS_REDIRECT", default=SESSION_COOKIE_SECURE)
     # Health probes and Prometheus connect directly, without the proxy that terminates TLS.
     SECURE_REDIRECT_EXEMPT = [r"^healthz/", r"^metrics$"]
@@ -252,7 +259,7 @@ METRICS_TOKEN = env("METRICS_TOKEN", "")
 
 # --- tasks -------------------------------------------------------------------------------------------------------
 
-REDRIVE_LEASE_SECONDS = int(env("REDRIVE_LEASE_SECONDS", "60"))
+REDRIVE_LEASE_SECONDS = number("REDRIVE_LEASE_SECONDS", default=60)
 """The time after which the messages of an unresponsive worker become uncertain."""
 
 CELERY_BROKER_URL = REDIS.celery
@@ -260,6 +267,7 @@ CELERY_TASK_IGNORE_RESULT = True
 CELERY_TASK_ACKS_LATE = True
 CELERY_TASK_TIME_LIMIT = 300
 CELERY_WORKER_HIJACK_ROOT_LOGGER = False
+CELERY_WORKER_CONCURRENCY = number("WORKER_PROCESSES", default=4, least=1)
 CELERY_WORKER_PREFETCH_MULTIPLIER = 1
 CELERY_BROKER_CONNECTION_RETRY_ON_STARTUP = True
 CELERY_BROKER_TRANSPORT_OPTIONS = {"visibility_timeout": 600, "global_keyprefix": "registry:"}
@@ -295,6 +303,7 @@ CELERY_BEAT_SCHEDULE = {
     "look at all integrations together": every(60.0, "survey"),
     "look again at old records": every(60.0, "recheck"),
     "prune the uploads": every(60.0 * 60, "prune_uploads"),
+    "prune sessions, notices and e-mail files": every(60.0 * 60, "clean_up_old"),
 }
 CELERY_BEAT_SCHEDULE_FILENAME = env("BEAT_SCHEDULE_FILE", str(STATE_DIR / "beat-schedule"))
 
@@ -310,5 +319,7 @@ LOGGING = {
         # The project's request log already contains these errors.
         "django.request": {"level": "CRITICAL" if PRODUCTION else "ERROR"},
         "django.server": {"level": "WARNING"},
+        # These would log three lines for every task, also when it finds nothing to do.
+        **{name: {"level": "WARNING"} for name in ("celery.beat", "celery.worker.strategy", "celery.app.trace")},
     },
 }

@@ -18,7 +18,8 @@ from types import FrameType
 
 from server.embedded import Postgres, Valkey, postgres_bin, valkey_server
 from server.environment import BadEnvironment, env, number
-from server.places import PROJECT, socket_folder, web_socket
+from server.logs import rotate
+from server.places import IS_INSTALLED, PROJECT, socket_folder, state_folder, web_socket
 from server.processes import DidNotStart, Process, dying_with_parent, last_lines, spawn, stop_all
 from server.progress import step
 from server.unprivileged import postgres_home
@@ -172,6 +173,7 @@ class Supervisor:
         while True:
             for child in (*self.servers, *self.workers):
                 self.look_after(child)
+                rotate(child.log)
             time.sleep(0.2)
 
     def look_after(self, child: Child) -> None:
@@ -224,7 +226,8 @@ def require_free_port(host: str, port: int) -> None:
             trial.bind((host, port))
         except OSError as problem:
             if problem.errno == errno.EADDRINUSE:
-                why = f"Port {port} of {host} is in use. Choose another: PORT={port + 1} make run"
+                why = f"Port {port} of {host} is in use. Choose another: PORT={port + 1}"
+                why += "" if IS_INSTALLED else " make run"
             else:
                 why = f"Port {port} of {host} cannot be opened: {problem.strerror}. Set HOST and PORT."
             raise CannotRun(why) from None
@@ -254,15 +257,20 @@ def stop_on_signals() -> None:
         signal.signal(each, interrupt)
 
 
+def ignore_signals() -> None:
+    for each in (signal.SIGTERM, signal.SIGHUP, signal.SIGINT):
+        signal.signal(each, signal.SIG_IGN)
+
+
 def main() -> int:
     stop_on_signals()
-    state = Path(env("STATE_DIR", str(PROJECT / "var"))).resolve()
-    state.mkdir(parents=True, exist_ok=True, mode=0o700)
+    state = state_folder()
     try:
+        state.mkdir(parents=True, exist_ok=True, mode=0o700)
         host, port = env("HOST", "127.0.0.1"), number("PORT", default=8000)
         be_alone(state)
         require_free_port(host, port)
-    except (CannotRun, BadEnvironment) as problem:
+    except (CannotRun, BadEnvironment, OSError) as problem:
         print(problem, file=sys.stderr)
         return 1
     return run(Supervisor(state, host, port))
@@ -282,8 +290,7 @@ def run(supervisor: Supervisor) -> int:
         print(f"\n{problem}", file=sys.stderr)
         return 1
     finally:
-        for each in (signal.SIGTERM, signal.SIGHUP, signal.SIGINT):
-            signal.signal(each, signal.SIG_IGN)
+        ignore_signals()
         supervisor.stop()
     return 0
 

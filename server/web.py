@@ -17,14 +17,15 @@ import httpcore
 from granian.constants import Interfaces
 from granian.server.mp import MPServer
 
-from server.environment import BadEnvironment, env, number
+from server.environment import BadEnvironment, env, number, words
 from server.front import web_processes
-from server.places import PROJECT, web_socket
+from server.places import state_folder, web_socket
 
 LAST_REQUESTS_S = 1.0
 """How long requests may still arrive after the socket was removed, in seconds."""
 FINISHES_WITHIN_S = 20
 PR_SET_PDEATHSIG = 1
+JSON_LOGS = {"formatters": {name: {"()": "server.logs.JsonLine"} for name in ("generic", "access")}}
 
 
 class WebProcess(MPServer):
@@ -57,7 +58,7 @@ def keep_time() -> None:
 
 def main(arguments: list[str]) -> int:
     try:
-        base = Path(env("WEB_SOCKET", str(web_socket(Path(env("STATE_DIR", str(PROJECT / "var"))).resolve()))))
+        base = Path(env("WEB_SOCKET", str(web_socket(state_folder()))))
         threads = number("WEB_THREADS", default=8)
     except BadEnvironment as problem:
         print(problem, file=sys.stderr)
@@ -74,6 +75,7 @@ def main(arguments: list[str]) -> int:
         workers=1,
         blocking_threads=threads,
         websockets=False,
+        log_dictconfig=JSON_LOGS,
         respawn_failed_workers=True,
         workers_kill_timeout=FINISHES_WITHIN_S,
     )
@@ -83,10 +85,13 @@ def main(arguments: list[str]) -> int:
 
 def is_live(socket: Path) -> bool:
     """Whether the socket responds. Used for the health check of containers."""
+    host = next((each.lstrip(".") for each in words("ALLOWED_HOSTS") if each != "*"), "127.0.0.1")
     try:
         with httpcore.ConnectionPool(uds=str(socket)) as pool:
-            return pool.request("GET", "http://127.0.0.1/healthz/live").status == 200
-    except httpcore.ConnectError:
+            return (
+                pool.request("GET", f"http://{host}/healthz/live", extensions={"timeout": {"read": 30}}).status == 200
+            )
+    except (httpcore.NetworkError, httpcore.ProtocolError, httpcore.TimeoutException):
         return False
 
 

@@ -282,6 +282,10 @@ class Check:
     def log(self) -> None:
         """Each event holds the hash of the one before it; the manifest holds the hash of the last."""
         previous, count = "", 0
+        if (self.folder / MANIFEST).exists() and "archived.json" in self.load(MANIFEST)["files"]:
+            archived = self.load("archived.json")
+            previous, count = archived["head"], archived["events"]
+            self.say(True, f"the registry states that the first {count} events are archived; they are not checked here")
         for line in (self.folder / "trail.jsonl").read_text("utf-8").splitlines():
             event = json.loads(line)
             count += 1

@@ -4,6 +4,7 @@ Release numbers are committed in order, because their counter row is locked whil
 number that increases with each change of a token. So no lower number can appear after a higher one was read.
 """
 
+import contextlib
 from collections.abc import Iterable
 from dataclasses import dataclass, field
 from typing import Any
@@ -137,8 +138,9 @@ def require_same_history(database: Database, held: Held, reached: Marks) -> None
 
 
 def note_use(database: Database, ids: Iterable[int]) -> None:
-    """Record when tokens were used, to the minute."""
-    database.execute(USED, [list(ids)])
+    """Record when tokens were used, to the minute. A replica can't."""
+    with contextlib.suppress(psycopg.errors.ReadOnlySqlTransaction):
+        database.execute(USED, [list(ids)])
 
 
 def _release(row: tuple[Any, ...], body: bytes) -> Release:

@@ -2,7 +2,7 @@
 
 from .alerts import Alert
 from .approval import ApprovalRule, Delegation
-from .audit import ChainHead, Event
+from .audit import ChainCheckpoint, ChainHead, Event
 from .brokers import Broker
 from .catalog import Environment, System
 from .consumer_lags import ConsumerLag
@@ -53,6 +53,7 @@ __all__ = [
     "Alert",
     "ApprovalRule",
     "Broker",
+    "ChainCheckpoint",
     "ChainHead",
     "Comment",
     "ConsumerLag",

@@ -39,7 +39,10 @@ class EventQuerySet(models.QuerySet["Event"]):
         chain, alike = OuterRef("chain"), {"actor": OuterRef("actor"), "subject": OuterRef("subject")}
         following = Event.objects.filter(chain=chain, sequence=OuterRef("sequence") + 1, kind=SAVED, **alike)
         others = Event.objects.filter(chain=chain, sequence__lt=OuterRef("sequence")).exclude(kind=SAVED, **alike)
-        before = Coalesce(Subquery(others.order_by("-sequence").values("sequence")[:1]), 0)
+        archived = ChainCheckpoint.objects.filter(chain=chain)
+        before = Coalesce(
+            *(Subquery(each.order_by("-sequence").values("sequence")[:1]) for each in (others, archived)), 0
+        )
         saves = Case(When(kind=SAVED, then=F("sequence") - before), default=1, output_field=models.BigIntegerField())
         return self.exclude(Q(kind=SAVED) & Exists(following)).annotate(saves=saves)
 
@@ -94,3 +97,35 @@ class ChainHead(models.Model):
 
     def __str__(self) -> str:
         return f"{self.chain} {self.sequence}"
+
+
+class ChainCheckpointQuerySet(models.QuerySet["ChainCheckpoint"]):
+    """Queries for checkpoints."""
+
+    def newest(self) -> "ChainCheckpointQuerySet":
+        """Select the last checkpoint of each chain."""
+        return self.order_by("chain", "-sequence").distinct("chain")
+
+
+class ChainCheckpoint(models.Model):
+    """The last event of a chain in an archive. It is signed, so that deleted events can't pass as archived ones."""
+
+    chain = models.CharField(max_length=100)
+    sequence = models.PositiveBigIntegerField()
+    hash = models.CharField(max_length=64)
+    archive_sha256 = models.CharField(max_length=64)
+    key_id = models.CharField(max_length=16)
+    signature = models.CharField(max_length=88)
+
+    objects = ChainCheckpointQuerySet.as_manager()
+
+    class Meta:
+        constraints = (models.UniqueConstraint(fields=("chain", "sequence"), name="checkpoint_once"),)
+
+    def __str__(self) -> str:
+        return f"{self.chain} {self.sequence}"
+
+    @property
+    def statement(self) -> bytes:
+        """What the signature covers."""
+        return json.dumps(["audit-checkpoint", self.chain, self.sequence, self.hash, self.archive_sha256]).encode()

@@ -194,7 +194,7 @@ class Integration(models.Model):
     retirement_requested_by = models.ForeignKey(
         Person, on_delete=models.PROTECT, null=True, related_name="+", db_index=False
     )
-    retirement_reason = models.TextField(blank=True)
+    retirement_reason = models.TextField(blank=True, db_default="")
 
     # Copied from the newest version at each save, for lists and filters.
     project = models.CharField(max_length=300, blank=True)

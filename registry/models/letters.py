@@ -102,7 +102,7 @@ class DeadLetterQuerySet(models.QuerySet["DeadLetter"]):
 
 
 class DeadLetter(models.Model):
-    """A message that its consumer could not process. Rows are never deleted, only payloads."""
+    """A message that its consumer could not process. Its row outlives its payload, until an operator deletes it."""
 
     class State(models.TextChoices):
         OPEN = "open", "Open"

@@ -4,10 +4,9 @@ WEB_SOCKET.
 
 import asyncio
 import contextlib
-import logging
 import os
+import resource
 import sys
-from pathlib import Path
 
 import uvicorn
 
@@ -15,17 +14,19 @@ from server.environment import BadEnvironment, env, number, redis_address
 from server.front.protocol import bound
 from server.front.reverse_proxy import PassedOn
 from server.front.shared_state import Desk
-from server.logs import JsonLine
-from server.places import PROJECT, web_socket
+from server.logs import log_lines
+from server.places import state_folder, web_socket
 
 
 def main() -> int:
     log_lines()
+    allow_many_connections()
     try:
-        state = Path(env("STATE_DIR", str(PROJECT / "var"))).resolve()
+        state = state_folder()
         state.mkdir(parents=True, exist_ok=True, mode=0o700)
         redis_url = redis_address(env("REDIS_URL")).client
-        desk = Desk(database_url=env("DATABASE_URL"), redis_url=redis_url, folder=state)
+        database_url = env("FRONT_DATABASE_URL", "") or env("DATABASE_URL")
+        desk = Desk(database_url=database_url, redis_url=redis_url, folder=state)
         config = configured(desk, env("WEB_SOCKET", str(web_socket(state))))
     except BadEnvironment as problem:
         print(problem, file=sys.stderr)
@@ -70,14 +71,11 @@ async def serve(desk: Desk, config: uvicorn.Config) -> None:
             await clock
 
 
-def log_lines() -> None:
-    handler = logging.StreamHandler(sys.stderr)
-    handler.setFormatter(JsonLine())
-    logging.basicConfig(level=os.environ.get("LOG_LEVEL", "INFO"), handlers=[handler])
-    logging.getLogger("uvicorn.error").setLevel(logging.WARNING)
-    # The web process logs each request that it answers.
-    logging.getLogger("uvicorn.access").propagate = False
-    logging.getLogger("httpcore").setLevel(logging.WARNING)
+def allow_many_connections() -> None:
+    """Raise the limit of open files, which often starts at 1,024. Each follower needs one."""
+    _, most = resource.getrlimit(resource.RLIMIT_NOFILE)
+    with contextlib.suppress(ValueError, OSError):
+        resource.setrlimit(resource.RLIMIT_NOFILE, (most, most))
 
 
 if __name__ == "__main__":

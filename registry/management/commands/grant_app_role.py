@@ -5,12 +5,15 @@ from urllib.parse import parse_qsl, unquote, urlsplit
 
 from django.conf import settings
 from django.core.management.base import BaseCommand, CommandError, CommandParser
-from django.db import connection, transaction
-from psycopg import sql
+from django.db import ProgrammingError, connection, transaction
+from psycopg import errors, sql
+
+from registry.management.refusals import explained
 
 EVERYTHING = ("SELECT", "INSERT", "UPDATE", "DELETE")
 LESS: dict[str, tuple[str, ...]] = {
     "registry_event": ("SELECT", "INSERT"),
+    "registry_chaincheckpoint": ("SELECT",),
     "registry_chainhead": ("SELECT",),
     "registry_release": ("SELECT", "INSERT"),
     "registry_override": ("SELECT", "INSERT", "UPDATE"),
@@ -46,7 +49,8 @@ class Command(BaseCommand):
             cursor.execute("SELECT current_user")
             if cursor.fetchone() == (role,):
                 raise CommandError(f"{role} owns the tables. Run this as their owner, for another role.")
-        with transaction.atomic():
+        fix = f"The owner of the tables needs CREATEROLE, or create {role} yourself and run this as the owner."
+        with explained(fix), transaction.atomic():
             self._make(role, password)
             self._grant(role)
         self.stdout.write(f"{role} may do what the registry does, and nothing more.")
@@ -60,7 +64,16 @@ class Command(BaseCommand):
             if not found:
                 cursor.execute(sql.SQL("CREATE ROLE {} LOGIN").format(sql.Identifier(role)))
             if password:
+                self._set_password(role, password)
+
+    def _set_password(self, role: str, password: str) -> None:
+        try:
+            with transaction.atomic(), connection.cursor() as cursor:
                 cursor.execute(sql.SQL("ALTER ROLE {} PASSWORD {}").format(sql.Identifier(role), sql.Literal(password)))
+        except ProgrammingError as problem:
+            if not isinstance(problem.__cause__, errors.InsufficientPrivilege):
+                raise
+            self.stdout.write(f"{role} keeps its password, because another role manages it.")
 
     def _grant(self, role: str) -> None:
         name = sql.Identifier(role)

@@ -1,10 +1,13 @@
 """Checks that the audit log is unchanged."""
 
+from pathlib import Path
 from typing import Any
 
 from django.core.management.base import BaseCommand, CommandError, CommandParser
 
+from registry.management.refusals import explained
 from registry.services.audit import events
+from registry.services.operations import audit_archives
 
 
 class Command(BaseCommand):
@@ -12,6 +15,7 @@ class Command(BaseCommand):
 
     def add_arguments(self, parser: CommandParser) -> None:
         parser.add_argument("--chain", default="", help="only this chain: an integration's slug, or registry")
+        parser.add_argument("--archives", nargs="+", type=Path, metavar="FOLDER", help="all folders of archive_events")
 
     def handle(self, *args: Any, **options: Any) -> None:
         verdict = events.verify(chain=options["chain"])
@@ -21,3 +25,9 @@ class Command(BaseCommand):
         if not verdict.is_whole:
             raise CommandError(f"{read} read; {len(verdict.faults):,} faults found. The audit log was changed.")
         self.stdout.write(f"{read} read; every hash is right.")
+        if options["archives"]:
+            with explained():
+                count = audit_archives.verify(options["archives"])
+            self.stdout.write(f"{count:,} archived events read; every chain is complete from its first event.")
+        elif verdict.archived:
+            self.stdout.write(f"{verdict.archived:,} older events are archived. Check them with --archives.")

@@ -6,8 +6,8 @@ from dataclasses import dataclass, field
 from datetime import UTC, datetime
 from typing import Any
 
-from registry import origin, streaming
-from registry.models import ChainHead, Event, Integration, Person, System
+from registry import origin, signing, streaming
+from registry.models import ChainCheckpoint, ChainHead, Event, Integration, Person, System
 from registry.record.documents import canonical_bytes
 from registry.services.audit import announcements
 
@@ -69,6 +69,7 @@ class Verdict:
 
     events: int = 0
     chains: int = 0
+    archived: int = 0
     faults: list[Fault] = field(default_factory=list)
 
     @property
@@ -79,14 +80,20 @@ class Verdict:
 def verify(*, chain: str = "") -> Verdict:
     """Verify the hashes of all events, or of those in one chain."""
     events = Event.objects.order_by("chain", "sequence")
-    heads = ChainHead.objects.all()
+    heads, checkpoints = ChainHead.objects.all(), ChainCheckpoint.objects.newest()
     if chain:
         events, heads = events.filter(chain=chain), heads.filter(chain=chain)
+        checkpoints = checkpoints.filter(chain=chain)
     # Read the heads first: an event written during the check then comes after its head, instead of seeming to be
     # missing.
     ends = {head.chain: (head.sequence, head.hash) for head in heads}
     verdict = Verdict(chains=len(ends))
     seen: dict[str, tuple[int, str]] = {}
+    for each in checkpoints:
+        seen[each.chain] = (each.sequence, each.hash)
+        verdict.archived += each.sequence
+        if not is_signed(each):
+            verdict.faults.append(Fault(each.chain, each.sequence, "is marked as archived without a valid signature"))
     for event in streaming.each(events):
         verdict.events += 1
         verdict.faults += _faults(event, *seen.get(event.chain, (0, "")))
@@ -116,6 +123,30 @@ def _cut_tails(ends: dict[str, tuple[int, str]], seen: dict[str, tuple[int, str]
     begun = set(ChainHead.objects.filter(chain__in=seen.keys() - ends.keys()).values_list("chain", flat=True))
     for chain in seen.keys() - ends.keys() - begun:
         yield Fault(chain, seen[chain][0], "belongs to a chain whose last event is not recorded")
+
+
+def line(event: Event) -> bytes:
+    """Serialize an event with exactly the texts from which its hash was computed."""
+    told = {
+        "chain": event.chain,
+        "sequence": str(event.sequence),
+        "at": moment(event.at),
+        "actor": "" if event.actor_id is None else str(event.actor_id),
+        "actor_name": event.actor_name,
+        "origin_ip": event.origin_ip,
+        "request_id": event.request_id,
+        "kind": event.kind,
+        "subject": event.subject,
+        "data": event.data,
+        "previous_hash": event.previous_hash,
+        "hash": event.hash,
+    }
+    return canonical_bytes(told) + b"\n"
+
+
+def is_signed(checkpoint: ChainCheckpoint) -> bool:
+    """Whether the registry made this checkpoint."""
+    return signing.verify(checkpoint.statement, key_id=checkpoint.key_id, signature=checkpoint.signature)
 
 
 def event_hash(event: Event) -> str:

@@ -12,8 +12,7 @@ from typing import Any
 from registry import signing, streaming
 from registry.evidence import SCRIPT
 from registry.exporters import EXPORTERS
-from registry.models import Event, Release, Review
-from registry.record import documents
+from registry.models import ChainCheckpoint, Event, Release, Review
 from registry.services.audit import events
 from registry.services.authoring import exports
 
@@ -41,6 +40,7 @@ with what you noted earlier, and give that one: `python3 check.py --key <64 hex 
 | releases.json, releases/ | what services were served from this text, byte by byte |
 | keys.json | public keys, Ed25519, by the id that stands beside each signature |
 | trail.jsonl | the audit log of this integration; each event holds the hash of the one before it |
+| archived.json | if older events were archived: their number, and the hash that trail.jsonl continues from |
 | document/ | the same record for people and other tools |
 | manifest.json | the hash of every file, and where the log ended when this was made |
 | manifest.signature.json | the registry's signature over the bytes of manifest.json |
@@ -87,7 +87,10 @@ def _files(review: Review) -> Iterator[tuple[str, bytes]]:
         yield file, bytes(release.body)
         told.append(_release(release, file))
     yield "releases.json", _json(told)
-    yield "trail.jsonl", b"".join(_event(each) for each in _events(review))
+    yield "trail.jsonl", b"".join(events.line(each) for each in _events(review))
+    for each in ChainCheckpoint.objects.filter(chain=review.integration.slug).newest():
+        if events.is_signed(each):
+            yield "archived.json", _json({"events": each.sequence, "head": each.hash, "archive": each.archive_sha256})
     cover = exports.cover(review.revision)
     for exporter in EXPORTERS:
         if text := exporter.write(review.record, cover):
@@ -97,6 +100,7 @@ def _files(review: Review) -> Iterator[tuple[str, bytes]]:
 def _signed_manifest(review: Review, files: dict[str, bytes]) -> dict[str, bytes]:
     """Return the manifest with the hashes of all files and the last audit event, signed with the registry's key."""
     log = files["trail.jsonl"].splitlines()
+    archived = json.loads(files.get("archived.json", b'{"events": 0, "head": ""}'))
     manifest = _json(
         {
             "type": "evidence-manifest",
@@ -105,7 +109,10 @@ def _signed_manifest(review: Review, files: dict[str, bytes]) -> dict[str, bytes
             "round": review.round,
             "content_hash": review.content_hash,
             "files": {name: hashlib.sha256(content).hexdigest() for name, content in files.items()},
-            "log": {"events": len(log), "head": json.loads(log[-1])["hash"] if log else ""},
+            "log": {
+                "events": archived["events"] + len(log),
+                "head": json.loads(log[-1])["hash"] if log else archived["head"],
+            },
         }
     )
     signature = signing.sign(manifest)
@@ -165,22 +172,3 @@ def _release(release: Release, file: str) -> dict[str, Any]:
 
 def _events(review: Review) -> Iterator[Event]:
     return streaming.each(Event.objects.filter(chain=review.integration.slug).order_by("sequence"))
-
-
-def _event(event: Event) -> bytes:
-    """Serialize an event with exactly the texts from which its hash was computed."""
-    told = {
-        "chain": event.chain,
-        "sequence": str(event.sequence),
-        "at": events.moment(event.at),
-        "actor": "" if event.actor_id is None else str(event.actor_id),
-        "actor_name": event.actor_name,
-        "origin_ip": event.origin_ip,
-        "request_id": event.request_id,
-        "kind": event.kind,
-        "subject": event.subject,
-        "data": event.data,
-        "previous_hash": event.previous_hash,
-        "hash": event.hash,
-    }
-    return documents.canonical_bytes(told) + b"\n"

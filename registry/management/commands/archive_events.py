@@ -1,0 +1,24 @@
+"""Moves old events of the audit log into an archive."""
+
+from pathlib import Path
+from typing import Any
+
+from django.core.management.base import BaseCommand, CommandParser
+
+from registry.management.ages import add_age
+from registry.management.refusals import explained
+from registry.services.operations import audit_archives
+
+
+class Command(BaseCommand):
+    help = "Moves old audit events to a new folder with a signed manifest. Run it as the owner of the tables."
+
+    def add_arguments(self, parser: CommandParser) -> None:
+        parser.add_argument("folder", type=Path, help="a folder that doesn't exist yet")
+        add_age(parser, least=0)
+
+    def handle(self, *args: Any, **options: Any) -> None:
+        folder = options["folder"]
+        with explained():
+            count = audit_archives.archive(folder, before=options["before"])
+        self.stdout.write(f"{count:,} events are now only in {folder}." if count else "No event is that old.")

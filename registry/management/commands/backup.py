@@ -1,0 +1,21 @@
+"""Writes a backup."""
+
+from pathlib import Path
+from typing import Any
+
+from django.core.management.base import BaseCommand, CommandParser
+
+from registry.management.refusals import explained
+from registry.services.operations import backups
+
+
+class Command(BaseCommand):
+    help = "Writes the database and a signed manifest to a new folder, while the registry is in use."
+
+    def add_arguments(self, parser: CommandParser) -> None:
+        parser.add_argument("folder", type=Path, help="a folder that doesn't exist yet")
+
+    def handle(self, *args: Any, **options: Any) -> None:
+        with explained():
+            rows = sum(backups.write(options["folder"])["rows"].values())
+        self.stdout.write(f"{rows:,} rows are in {options['folder']}. Keep SECRET_KEY and SIGNING_KEY separately.")

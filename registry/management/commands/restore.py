@@ -1,0 +1,33 @@
+"""Restores a backup, and makes it ready for use."""
+
+from pathlib import Path
+from typing import Any
+
+from django.core.management import call_command
+from django.core.management.base import BaseCommand, CommandError, CommandParser
+
+from registry.management.refusals import explained
+from registry.services.operations import backups
+
+
+class Command(BaseCommand):
+    help = "Restores a backup into an empty database, migrates it, and verifies all signatures and the audit log."
+
+    def add_arguments(self, parser: CommandParser) -> None:
+        parser.add_argument("folder", type=Path, help="the folder that backup wrote")
+        purpose = parser.add_mutually_exclusive_group(required=True)
+        purpose.add_argument("--by", help="the username of the approver who releases all settings again")
+        purpose.add_argument("--drill", action="store_true", help="only test the backup")
+
+    def handle(self, *args: Any, **options: Any) -> None:
+        with explained():
+            manifest = backups.restore(options["folder"])
+        self.stdout.write(f"{sum(manifest['rows'].values()):,} rows of {manifest['made_at'][:19]} UTC are restored.")
+        for command in (("upgrade_database", "--verbosity=0"), ("verify_trail",), ("verify", "--all")):
+            call_command(*command, stdout=self.stdout, stderr=self.stderr)
+        if options["drill"]:
+            return
+        try:
+            call_command("raise_epoch", by=options["by"], stdout=self.stdout)
+        except CommandError as refused:
+            raise CommandError(f"{refused} The data is restored. Before you start, run raise_epoch.") from None

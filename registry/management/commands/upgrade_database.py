@@ -1,0 +1,50 @@
+"""Migrates the database while an older version is using it."""
+
+import time
+from collections.abc import Callable
+from typing import Any
+
+from django.conf import settings
+from django.core.management import call_command
+from django.core.management.base import BaseCommand, CommandError
+from django.db import OperationalError, connection
+from psycopg.errors import DeadlockDetected, LockNotAvailable
+
+LOCK_TIMEOUT = "500ms"
+"""Requests queue behind a migration that waits for a lock. It gives up before PostgreSQL looks for deadlocks."""
+TRIES, PAUSE_S = 60, 1.0
+DROPS_DEFAULT = 'ALTER TABLE "registry_integration" ALTER COLUMN "retirement_reason" DROP DEFAULT'
+"""A later migration sets this default again. In between, version 0.1.0 could not create integrations."""
+
+
+class Command(BaseCommand):
+    help = "Runs migrate, giving way to running requests, and then grant_app_role if APP_DATABASE_URL is set."
+
+    def handle(self, *args: Any, **options: Any) -> None:
+        with connection.execute_wrapper(_keeping_default), connection.cursor() as cursor:
+            cursor.execute("SELECT set_config('lock_timeout', %s, false)", [LOCK_TIMEOUT])
+            try:
+                self._migrate(options["verbosity"])
+            finally:
+                cursor.execute("RESET lock_timeout")
+        if settings.APP_DATABASE_URL:
+            call_command("grant_app_role", stdout=self.stdout)
+
+    def _migrate(self, verbosity: int) -> None:
+        for _ in range(TRIES):
+            try:
+                call_command("migrate", interactive=False, verbosity=verbosity, stdout=self.stdout)
+                return
+            except OperationalError as problem:
+                if not isinstance(problem.__cause__, LockNotAvailable | DeadlockDetected):
+                    raise
+                # Django leaves a migration's transaction open if one of its deferred statements fails.
+                while connection.atomic_blocks:  # type: ignore[attr-defined]
+                    connection.atomic_blocks[-1].__exit__(type(problem), problem, None)  # type: ignore[attr-defined]
+            self.stdout.write(" a table is in use; trying again.")
+            time.sleep(PAUSE_S)
+        raise CommandError("A long transaction, such as a backup, is using a table. Run this again when it has ended.")
+
+
+def _keeping_default(execute: Callable[..., Any], statement: Any, *rest: Any) -> Any:
+    return None if statement == DROPS_DEFAULT else execute(statement, *rest)

@@ -1,0 +1,1 @@
+"""What operators do with the whole database: backups, upgrades and clean-up."""

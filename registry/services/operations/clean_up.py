@@ -1,0 +1,23 @@
+"""Deletes expired sessions, old notices, and e-mails that were written to files."""
+
+from datetime import datetime, timedelta
+from pathlib import Path
+
+from django.conf import settings
+from django.contrib.sessions.models import Session
+from django.utils import timezone
+
+from registry.models import Notice
+
+MAIL_FILES_KEPT = timedelta(days=30)
+MAX_NOTICES_AT_ONCE = 100_000
+
+
+def prune(*, at: datetime | None = None) -> None:
+    now = at or timezone.now()
+    Session.objects.filter(expire_date__lt=now).delete()
+    oldest = Notice.objects.order_by("pk").values("pk")[:MAX_NOTICES_AT_ONCE]
+    Notice.objects.filter(pk__in=oldest, at__lt=now - timedelta(days=settings.NOTICE_RETENTION_DAYS)).delete()
+    for file in Path(settings.STATE_DIR, "mail").glob("*.log"):
+        if file.stat().st_mtime < (now - MAIL_FILES_KEPT).timestamp():
+            file.unlink(missing_ok=True)

@@ -1,0 +1,110 @@
+"""The command `integration-registry`."""
+
+import argparse
+import os
+import sys
+import tomllib
+from pathlib import Path
+from typing import NoReturn
+
+from server.environment import BadEnvironment, read_file
+from server.places import PROJECT
+
+CELERY = ("celery", "--app=server.celery", "--quiet")
+PROCESSES = {
+    "up": ("server.supervise",),
+    "serve": ("server.serve",),
+    "web": ("server.serve", "--without-front"),
+    "front": ("server.front",),
+    "worker": (*CELERY, "worker", "--without-mingle"),
+    "beat": (*CELERY, "beat", "--pidfile="),
+    "sbom": ("server.sbom",),
+}
+"""The module and arguments of each command that is not one of Django."""
+WITH_ARGUMENTS = ("worker", "beat", "sbom")
+NEED_SETTINGS = ("serve", "web", "worker", "beat")
+COMMANDS = """\
+commands:
+  up                    run everything with demo data, on its own PostgreSQL and Valkey
+  migrate               create or upgrade the tables, and grant the application role its rights
+  create_administrator  create the first account
+  serve                 run the front and the web processes; `front` and `web` run them separately
+  worker                run background tasks
+  beat                  start background tasks on time; run only one
+  backup FOLDER         write a backup
+  restore FOLDER        restore a backup into an empty database, and verify it
+  check --deploy        check the settings for production
+  sbom                  list the installed packages as CycloneDX
+  help                  list all other commands; `help COMMAND` explains one
+"""
+
+
+def main(arguments: list[str]) -> int:
+    parser = _parser()
+    asked, rest = parser.parse_known_args(arguments)
+    if not rest or rest[0].startswith("-"):
+        parser.print_help()
+        return 0 if rest in ([], ["-h"], ["--help"]) else 2
+    command, *more = rest
+    if command in PROCESSES and command not in WITH_ARGUMENTS and more:
+        parser.error(f"{command} takes no arguments. It reads settings such as PORT from the environment.")
+    try:
+        _configure(asked.env_file, asked.state)
+        if command in NEED_SETTINGS or command not in PROCESSES:
+            import server.settings  # noqa: F401 - so that a wrong setting gives one sentence, and no traceback
+        if command in PROCESSES:
+            _become(*PROCESSES[command], *more)
+        return _manage(command, more)
+    except (BadEnvironment, OSError) as problem:
+        print(problem, file=sys.stderr)
+        return 1
+
+
+def version() -> str:
+    return str(tomllib.loads((PROJECT / "pyproject.toml").read_text("utf-8"))["project"]["version"])
+
+
+def _parser() -> argparse.ArgumentParser:
+    parser = argparse.ArgumentParser(
+        prog="integration-registry",
+        usage="%(prog)s [--state FOLDER] [--env-file FILE] COMMAND ...",
+        epilog=COMMANDS,
+        formatter_class=argparse.RawDescriptionHelpFormatter,
+        add_help=False,
+        allow_abbrev=False,
+    )
+    parser.add_argument("--state", type=Path, metavar="FOLDER", help="the folder for its files, like STATE_DIR")
+    described = "read settings from lines of NAME=value; later files and the environment take precedence"
+    parser.add_argument("--env-file", type=Path, action="append", default=[], metavar="FILE", help=described)
+    parser.add_argument("--version", action="version", version=version())
+    return parser
+
+
+def _configure(files: list[Path], state: Path | None) -> None:
+    for file in reversed(files):
+        for name, value in read_file(file).items():
+            os.environ.setdefault(name, value)
+    if state:
+        os.environ["STATE_DIR"] = str(state.resolve())
+    os.environ["DJANGO_SETTINGS_MODULE"] = "server.settings"
+    # Child processes import the project, and not what happens to be in the current folder.
+    os.environ["PYTHONPATH"] = os.pathsep.join(filter(None, (str(PROJECT), os.environ.get("PYTHONPATH"))))
+    os.environ["PYTHONSAFEPATH"] = "1"
+
+
+def _become(module: str, *arguments: str) -> NoReturn:
+    os.execv(sys.executable, [sys.executable, "-m", module, *arguments])  # noqa: S606 - this Python
+
+
+def _manage(command: str, arguments: list[str]) -> int:
+    from django.core.management import execute_from_command_line
+    from django.db import DatabaseError
+
+    if command == "migrate" and set(arguments) <= {"--no-input", "--noinput"}:
+        command, arguments = "upgrade_database", []
+    try:
+        execute_from_command_line(["integration-registry", command, *arguments])
+    except DatabaseError as problem:
+        print(f"PostgreSQL (DATABASE_URL): {problem}", file=sys.stderr)
+        return 1
+    return 0

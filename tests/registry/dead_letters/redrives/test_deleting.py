@@ -1,0 +1,37 @@
+"""Closed messages are deleted with their redrives, unless something open still belongs to them."""
+
+from datetime import timedelta
+
+from django.db import connection
+from django.utils import timezone
+
+from registry.dead_letters import deleting, ledger, payloads
+from registry.models import DeadLetter, Event, RedriveJob
+from tests import letters as made
+from tests.registry.dead_letters.redrives.redriving import driven
+
+
+def test_only_what_is_closed_and_old_is_deleted(as_owner, source, begun):
+    def close(letter, state):
+        letter.refresh_from_db()
+        assert ledger.move(letter, state)
+        payloads.forget([letter.pk])
+
+    sent = made.letter(source)
+    assert driven(begun(sent)).state == "finished"
+    close(sent, "returned")
+    again = made.letter(source, root=sent, parent=sent, redrive_count=1)
+    discarded, with_payload, waiting = (made.letter(source) for _ in range(3))
+    close(discarded, "discarded")
+    ledger.move(with_payload, "discarded")
+    now, day = timezone.now(), timedelta(days=1)
+
+    assert deleting.delete_closed(before=now - day) == 0
+    assert deleting.delete_closed(before=now + day) == 1
+    assert RedriveJob.objects.exists()
+    close(again, "discarded")
+    assert deleting.delete_closed(before=now + day) == 2
+    assert set(DeadLetter.objects.all()) == {with_payload, waiting}
+    assert not RedriveJob.objects.exists()
+    assert Event.objects.filter(kind__in=("letter.deleted", "redrive.deleted")).count() == 3
+    connection.check_constraints()

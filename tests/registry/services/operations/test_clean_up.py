@@ -1,0 +1,21 @@
+"""Sessions, notices and e-mail files are deleted when their time is over, and not before."""
+
+from datetime import timedelta
+
+from django.contrib.sessions.models import Session
+from django.utils import timezone
+
+from registry.models import Notice
+from registry.services.operations import clean_up
+
+
+def test_each_is_kept_for_its_time(ann, settings, tmp_path):
+    settings.STATE_DIR, now = tmp_path, timezone.now()
+    mail = tmp_path / "mail" / "1.log"
+    mail.parent.mkdir()
+    mail.touch()
+    Session.objects.create(session_key="one", expire_date=now + timedelta(hours=12))
+    Notice.objects.create(person=ann, at=now)
+    for days, left in {0: (1, 1, 1), 29: (0, 1, 1), 179: (0, 0, 1), 181: (0, 0, 0)}.items():
+        clean_up.prune(at=now + timedelta(days=days))
+        assert (Session.objects.count(), mail.exists(), Notice.objects.count()) == left

@@ -1,0 +1,97 @@
+"""The command `integration-registry`, from a wheel and outside the checkout."""
+
+import json
+import os
+import secrets
+import subprocess
+import sys
+import zipfile
+from importlib.metadata import distributions
+
+import pytest
+
+from server.logs import rotate
+from server.places import PROJECT
+
+SETTINGS = f"""
+# as in the operator guide
+MODE=production
+SECRET_KEY="{secrets.token_hex(32)}"
+SIGNING_KEY={secrets.token_hex(32)}
+ALLOWED_HOSTS=registry.example
+PUBLIC_URL=https://registry.example
+EMAIL_URL=smtp://mail.example
+BEHIND_PROXY=1
+HSTS_SUBDOMAINS=1
+HSTS_PRELOAD=1
+"""
+
+
+@pytest.fixture(scope="module")
+def site(tmp_path_factory):
+    """A folder with the content of the wheel."""
+    from hatchling.builders.wheel import WheelBuilder
+
+    folder = tmp_path_factory.mktemp("wheel")
+    [wheel] = WheelBuilder(str(PROJECT)).build(directory=str(folder), versions=["standard"])
+    with zipfile.ZipFile(wheel) as archive:
+        archive.extractall(folder / "site")
+    return folder / "site"
+
+
+@pytest.fixture
+def run(site, tmp_path):
+    [entry] = next(iter(distributions(path=[str(site)]))).entry_points.select(name="integration-registry")
+    for name in ("api", "server"):
+        (tmp_path / f"{name}.py").write_text("raise SystemExit('another package of this name')")
+
+    def command(*arguments, more=""):
+        (tmp_path / "registry.env").write_text(SETTINGS + more)
+        script = f"import {entry.module} as m; raise SystemExit(m.{entry.attr}())"
+        return subprocess.run(
+            [sys.executable, "-c", script, "--env-file=registry.env", "--state=state", *arguments],
+            env={"PYTHONPATH": str(site)} | {name: os.environ[name] for name in ("DATABASE_URL", "REDIS_URL")},
+            cwd=tmp_path,
+            capture_output=True,
+            text=True,
+        )
+
+    return command
+
+
+def test_the_wheel_has_every_file_below_one_name(site):
+    def files(root):
+        folders = (root / each for each in ("api", "console", "registry", "server", "static", "templates"))
+        return {each.relative_to(root) for folder in folders for each in folder.rglob("*.*") if each.suffix != ".pyc"}
+
+    assert [each.name for each in site.iterdir() if each.suffix != ".dist-info"] == ["integration_registry_server"]
+    assert files(site / "integration_registry_server" / "project") == files(PROJECT)
+
+
+def test_production_settings_pass_the_deployment_check(run):
+    done = run("check", "--deploy", "--fail-level=WARNING")
+    assert done.returncode == 0, done.stderr
+
+
+def test_the_bill_of_materials_names_versions_and_licences(run):
+    found = {each["name"]: each for each in json.loads(run("sbom").stdout)["components"]}
+    assert found["django"]["purl"].startswith("pkg:pypi/django@5.")
+    assert found["django"]["licenses"] == [{"expression": "BSD-3-Clause"}]
+
+
+@pytest.mark.parametrize(
+    ("line", "cause"), [("SIGNING_KEY=abc", "SIGNING_KEY"), ("WORKER_PROCESSES=0", "WORKER_"), ("no value", "Line 12")]
+)
+def test_a_wrong_setting_is_named_in_one_line(run, line, cause):
+    done = run("check", more=line)
+    [message] = done.stderr.splitlines()
+    assert done.returncode == 1 and cause in message
+
+
+def test_an_open_log_is_rotated(tmp_path):
+    log = tmp_path / "web.log"
+    with log.open("ab", buffering=0) as output:
+        for line in (b"a long line", b"short"):
+            output.write(line)
+            rotate(log, max_bytes=10)
+    assert (log.read_text(), (tmp_path / "web.log.1").read_text()) == ("short", "a long line")
