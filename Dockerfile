@@ -14,7 +14,7 @@ COPY --from=packages /opt/venv /opt/venv
 WORKDIR /srv/registry
 COPY . .
 # Collected at build time; these keys sign nothing and stay in this one step.
-RUN SECRET_KEY=build SIGNING_KEY=build ALLOWED_HOSTS=build DATABASE_URL=postgresql://build/build REDIS_URL=redis://build \
+RUN SECRET_KEY=build SIGNING_KEY=$(printf '%064d' 0) ALLOWED_HOSTS=build DATABASE_URL=postgresql://build/build REDIS_URL=redis://build \
     python manage.py collectstatic --no-input -v 0 && python -m compileall -q server registry console api
 USER registry
 EXPOSE 8000

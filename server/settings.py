@@ -150,6 +150,7 @@ CSRF_FAILURE_VIEW = "console.accounts.session.form_refused"
 
 # The number of days between reminders for a review that is not signed.
 REMIND_AFTER_DAYS = number("REMIND_AFTER_DAYS", default=3)
+REPORT_EVERY_SECONDS = number("REPORT_EVERY_SECONDS", default=30, least=30)
 NOTICE_RETENTION_DAYS = number("NOTICE_RETENTION_DAYS", default=180, least=1)
 # Internal networks that webhooks can reach, such as 10.1.0.0/16. Otherwise, only public addresses are allowed.
 WEBHOOK_NETWORKS = networks("WEBHOOK_NETWORKS")

@@ -3,6 +3,7 @@
 from datetime import datetime, timedelta
 from typing import Self
 
+from django.conf import settings
 from django.contrib.postgres.fields import ArrayField
 from django.db import models
 from django.db.models import Q
@@ -10,7 +11,7 @@ from django.db.models import Q
 from .catalog import Environment, System
 from .integrations import HEARD_OF_WITHIN, Integration
 
-REPORT_EVERY_SECONDS = 30
+REPORT_EVERY_SECONDS: int = settings.REPORT_EVERY_SECONDS
 SILENT_AFTER = HEARD_OF_WITHIN
 """After three missed reports, the state of an instance is considered unknown."""
 KEPT_SILENT = timedelta(hours=24)

@@ -66,9 +66,9 @@ KINDS: dict[str, str] = {
         "letter.noted",
         "letter.edited",
         "letter.revealed",
-        "letter.deleted": "Old dead letters are deleted",
-    "redrive.deleted": "An old redrive is deleted",
-    "letter.downloaded",
+        "letter.deleted",
+        "redrive.deleted",
+        "letter.downloaded",
     )
 }
 """The events a webhook can subscribe to, with their descriptions."""

@@ -1,0 +1,171 @@
+"""Upgrades a running registry behind nginx as the operator guide describes, and counts the requests that fail."""
+
+import argparse
+import os
+import signal
+import subprocess
+import sys
+import threading
+import time
+from collections import Counter
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
+from datetime import UTC, datetime
+from functools import partial
+from pathlib import Path
+
+from bench import machine, performance
+from bench.deployment import (
+    INTEGRATION,
+    SETTINGS,
+    Deployment,
+    Headers,
+    Releases,
+    call,
+    deployment,
+    end,
+    report,
+    wait_for,
+)
+from server.places import PROJECT
+from server.processes import free_port, spawn
+
+RELEASED = "932f9f5"
+"""The commit of version 0.1.0."""
+PHASE_S = 10
+NGINX = """
+daemon off; pid {home}/nginx.pid; error_log stderr; events {{}}
+http {{
+    access_log off; client_body_temp_path {home}/bodies; proxy_temp_path {home}/answers; proxy_buffering off;
+    upstream registry {{ {servers} }}
+    server {{
+        listen 127.0.0.1:{port};
+        proxy_set_header Host $host; proxy_http_version 1.1; proxy_next_upstream off;
+        location / {{ proxy_pass http://registry; }}
+    }}
+}}
+"""
+
+
+class Load:
+    """Clients that read and write all the time. None repeats a request."""
+
+    def __init__(self, port: int, who: dict[str, Headers]) -> None:
+        self.phase = ""
+        self.results: list[tuple[str, float, str]] = []
+        self.ended = threading.Event()
+        pages = ("/", "/integrations/orders-to-payments/", "/dead-letters/")
+
+        def create() -> None:
+            name = f"bench-{time.monotonic_ns()}"
+            call(port, "/api/v1/integrations", who["ann"], {"slug": name, "name": name})
+
+        self.clients: list[tuple[Callable[[], object], float]] = [
+            (partial(call, port, SETTINGS, who["service"]), 0.01),
+            (lambda: call(port, "/api/v1/instances", who["service"], report(1)), 0.2),
+            (partial(call, port, INTEGRATION, who["ann"]), 0.3),
+            (create, 0.5),
+            (Releases(port, who["ops"]), 0.5),
+            *((partial(call, port, page, who["browser"]), 0.7) for page in pages),
+        ]
+
+    @contextmanager
+    def running(self) -> Iterator[None]:
+        threads = [threading.Thread(target=self._repeat, args=each) for each in self.clients]
+        for each in threads:
+            each.start()
+        try:
+            yield
+        finally:
+            self.ended.set()
+            for each in threads:
+                each.join()
+
+    def _repeat(self, request: Callable[[], object], pause_s: float) -> None:
+        while not self.ended.wait(pause_s):
+            phase, began, problem = self.phase, time.monotonic(), ""
+            try:
+                request()
+            except Exception as failure:
+                problem = repr(failure)
+            self.results.append((phase, time.monotonic() - began, problem))
+
+    def rows(self) -> Iterator[str]:
+        for phase in dict.fromkeys(each[0] for each in self.results):
+            _, times, problems = zip(*(each for each in self.results if each[0] == phase), strict=True)
+            yield f"| {phase} | {len(times):,} | {sum(map(bool, problems))} | {max(times):.1f} s |"
+
+
+def upgrade(site: Deployment, old: Path) -> Load:
+    port, old_port, new_port = free_port(), free_port(), free_port()
+    load, file = Load(port, site.fill(old)), site.home / "nginx.conf"
+
+    def route(*ports: int) -> None:
+        servers = " ".join(f"server 127.0.0.1:{each};" for each in ports)
+        file.write_text(NGINX.format(home=site.home, port=port, servers=servers), "utf-8")
+
+    site.run("manage.py", "collectstatic", "--no-input", code=old)
+    celery = ("celery", "--app=server.celery")
+    modules = (("server.front",), ("server.web",), (*celery, "worker", "--concurrency=1"), (*celery, "beat"))
+    olds = [site.start(*each, code=old, PORT=str(old_port), DATABASE_POOL_SIZE="10") for each in modules]
+    wait_for(old_port)
+    route(old_port)
+    proxy = spawn(["nginx", "-c", str(file)], log=site.home / "nginx.log", dies_by=signal.SIGTERM, env=os.environ)
+    site.stack.callback(end, proxy)
+    wait_for(port)
+    load.phase = "old version"
+    with load.running():
+        time.sleep(PHASE_S)
+        load.phase = "`migrate`"
+        print(site.run("-m", "server", "migrate"))
+        load.phase = "old version on the new tables"
+        state = f"--state={site.home / 'new'}"
+        site.start("server", state, "serve", PORT=str(new_port))
+        wait_for(new_port)
+        for phase, ports in {"both versions": (old_port, new_port), "new version, old one stops": (new_port,)}.items():
+            load.phase = phase
+            route(*ports)
+            proxy.send_signal(signal.SIGHUP)
+            time.sleep(PHASE_S)
+        site.start("server", state, "worker", WORKER_PROCESSES="1")
+        for each in olds:
+            end(each)
+        site.start("server", state, "beat")
+        time.sleep(2 * PHASE_S)
+    print(site.run("manage.py", "verify_trail"), site.run("manage.py", "verify", "--all"), sep="")
+    return load
+
+
+def main() -> int:
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("--from", dest="commit", default=RELEASED)
+    parser.add_argument("--write", action="store_true")
+    asked = parser.parse_args()
+    with deployment() as site:
+        old = site.home / "old"
+        packed = subprocess.check_output(["git", "archive", "--prefix=old/", asked.commit], cwd=PROJECT)
+        subprocess.run(["tar", "x"], input=packed, cwd=site.home, check=True)
+        load = upgrade(site, old)
+        errors = site.errors()
+    problems = Counter(f"{phase}: {problem}" for phase, _, problem in load.results if problem)
+    rows = "\n".join(load.rows())
+    text = f"""## Upgrade under load
+
+`python -m bench.upgrade --write` on {datetime.now(UTC):%-d %B %Y}: {machine.describe()}; load {os.getloadavg()[1]:.1f}.
+From commit {asked.commit} with the demo data, behind nginx without retries. Eight clients read settings, pages and
+the API, report instances, create integrations and make releases. Afterwards, signatures and the audit log are verified.
+
+| phase | requests | failed | slowest |
+|---|---:|---:|---:|
+{rows}
+
+Errors in the logs of both versions, including their workers: {len(errors)}.
+"""
+    print(text, *problems.most_common(10), *(each[-600:] for each in errors[:10]), sep="\n")
+    if asked.write:
+        performance.write("bench.upgrade", text)
+    return int(bool(problems or errors))
+
+
+if __name__ == "__main__":
+    sys.exit(main())
