@@ -7,10 +7,11 @@ from django.contrib.auth.models import AnonymousUser
 from drf_spectacular.extensions import OpenApiAuthenticationExtension
 from rest_framework.authentication import BaseAuthentication, SessionAuthentication
 from rest_framework.exceptions import AuthenticationFailed
-from rest_framework.permissions import BasePermission
+from rest_framework.permissions import SAFE_METHODS, BasePermission
 from rest_framework.request import Request
 
 from api.bearer import presented
+from registry import permissions, scoping
 from registry.errors import NotAllowed
 from registry.models import Person, Token
 from registry.services.accounts import tokens
@@ -38,9 +39,15 @@ class TokenAuthentication(BaseAuthentication):
         header = request.headers.get("Authorization")
         if header is None:
             return None
-        token = tokens.find(presented(header))
+        with scoping.lifted():
+            token = tokens.find(presented(header))
         if token is None:
             raise AuthenticationFailed("This token is unknown, expired or revoked.")
+        if token.person:
+            scoping.admit(token.person)
+            if request.method not in SAFE_METHODS:
+                permissions.require_writing_token(token)
+                permissions.require_changer(token.person)
         return token.person or Service(token), token
 
     def authenticate_header(self, request: Request) -> str:

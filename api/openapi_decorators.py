@@ -60,7 +60,7 @@ def described(
     answers: Answers = {(status, media): OpenApiResponse(answer, _first_line(answer)) for media in media_types}
     if not_modified:
         answers[304] = OpenApiResponse(description="Not modified.")
-    for name in ("token-needed", "not-allowed", *problems):
+    for name in ("token-needed", "not-allowed", "too-many", *problems):
         kind = KINDS[name]
         answers[(kind.status, MEDIA_TYPE)] = OpenApiResponse(shapes.Problem, kind.title)
     return extend_schema(request=request, responses=answers, parameters=list(parameters), **more)

@@ -29,6 +29,8 @@ class Page:
     """Prefixes of the addresses that belong to the page, if they differ from its own address."""
     for_staff: bool = False
     """Whether only administrators may open it."""
+    is_internal: bool = False
+    """Whether it is hidden from external users."""
 
     @property
     def url(self) -> str:
@@ -42,10 +44,8 @@ class Place:
     label: str
     pages: tuple[Page, ...]
 
-    @property
-    def url(self) -> str:
-        """The address of the first page."""
-        return self.pages[0].url
+    def pages_for(self, *, is_restricted: bool) -> list[Page]:
+        return [page for page in self.pages if not (is_restricted and page.is_internal)]
 
 
 PLACES = (
@@ -78,19 +78,20 @@ PLACES = (
             Page("Alerts", "alerts", words="alertmanager incidents firing"),
             Page("Dead letters", "dead-letters", words="messages causes dlq"),
             Page("Redrives", "redrives", words="replay retry messages"),
-            Page("Brokers", "brokers", words="kafka rabbitmq nats redis sqs"),
+            Page("Brokers", "brokers", words="kafka rabbitmq nats redis sqs", is_internal=True),
         ),
     ),
     Place(
         "Audit",
         (
-            Page("Audit log", "audit-log", words="trail events history"),
+            Page("Audit log", "audit-log", words="trail events history", is_internal=True),
             Page("Verify", "verify-any", words="signature hash evidence"),
         ),
     ),
 )
 SETTINGS = (
     Page("Account and tokens", "account", words="profile password deputy away api"),
+    Page("Access", "access", words="roles permissions strict external auditor"),
     Page("Approval rules", "approval-rules", words="signatures required"),
     Page("Webhooks", "webhooks", words="deliveries cloudevents", for_staff=True),
 )
@@ -134,7 +135,10 @@ def matching(text: str, by: Person) -> list[Page]:
     if not wanted:
         return []
     made = [page for page, may in NEW if _fits(page, wanted) and may(by)]
-    listed = (*(page for place in PLACES for page in place.pages), *settings_for(by))
+    listed = (
+        *(page for place in PLACES for page in place.pages_for(is_restricted=by.is_restricted)),
+        *settings_for(by),
+    )
     return made + [page for page in listed if _fits(page, wanted)]
 
 

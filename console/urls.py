@@ -7,7 +7,7 @@ from django.urls import URLPattern, path, register_converter
 from django.urls.converters import StringConverter
 
 from console import inbox, search, sheets
-from console.accounts import account, session
+from console.accounts import access, account, session
 from console.audit import export, log
 from console.authoring import (
     autosave,
@@ -70,6 +70,7 @@ urlpatterns = [
     page("notices/", notices.notices, "notices"),
     page("notices/<int:key>/", notices.opened, "notice"),
     path("notices/count/", notices.count, name="notices-count"),
+    page("access/", access.access, "access"),
     page("approval-rules/", approval_rules.rules, "approval-rules"),
     page("approval-rules/new/", approval_rules.edit, "approval-rule-new"),
     page("approval-rules/<int:key>/", approval_rules.edit, "approval-rule"),
@@ -80,6 +81,7 @@ urlpatterns = [
     page("webhooks/<int:key>/new-secret/", webhooks.new_secret, "webhook-new-secret"),
     page("webhooks/deliveries/<int:key>/", webhooks.delivery, "delivery"),
     page("account/tokens/", account.issue, "token-new"),
+    page("account/tokens/<int:key>/rotate/", account.rotate, "token-rotate"),
     page("account/tokens/<int:key>/revoke/", account.revoke, "token-revoke"),
     page("integrations/", integrations.integrations, "integrations"),
     page("integrations/new/", new_integration.new, "integration-new"),

@@ -69,7 +69,7 @@ def just_now() -> None:
 
 @pytest.fixture
 def ann(made: states.Made) -> Person:
-    """An architect."""
+    """An architect for all teams."""
     return made.get("ann") or states.person("ann")
 
 

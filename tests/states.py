@@ -24,7 +24,7 @@ Made = dict[str, Any]
 """The values of a state's fixtures, by fixture name."""
 
 PEOPLE: dict[str, tuple[str, str]] = {
-    "ann": ("Ann Archer", "architects"),
+    "ann": ("Ann Archer", "lead-architects"),
     "cora": ("Cora Cole", ""),
     "paul": ("Paul Pratt", ""),
     "ivy": ("Ivy Ives", ""),

@@ -16,7 +16,7 @@ from api.endpoints import Endpoint, integration, named, revision, said, url
 from api.openapi_decorators import ETAG, IF_MATCH, IF_NONE_MATCH, PLACE_HELP, described, query
 from api.problems import Refused
 from api.query_params import Choices
-from registry import permissions
+from registry import permissions, scoping
 from registry.diff import breaks, compare, weigh
 from registry.models import NOBODY, Integration, Review, Revision, Version, find_version, keyset
 from registry.record import DesignRecord
@@ -425,7 +425,7 @@ def review_shape(row: Review) -> record_shapes.Review:
             "state": row.state,
             "content_hash": row.content_hash,
             "change_note": row.change_note,
-            "findings": row.findings,
+            "findings": scoping.redacted_stored(row.findings),
             "justifications": row.justifications,
             "submitted_by": row.submitted_by.username,
             "submitted_at": row.submitted_at,

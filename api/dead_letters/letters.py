@@ -106,6 +106,8 @@ class LetterList(Endpoint):
     def get(self, request: Request, key: int) -> Response:
         """List the dead letters of a source, the latest failure first, without bodies and headers."""
         by, owner, wanted = person(request), source(key), query_params.of(request, FILTERS)
+        if not permissions.may_read_messages(by, key):
+            raise Http404
         size = query_params.size(wanted["size"], default=50, limit=200)
         selector = chosen(request, wanted, owner, by)
         page = selector.page(owner, state=wanted["state"], cursor=wanted["cursor"], size=size)
@@ -124,7 +126,8 @@ class OneLetter(Endpoint):
     @described(shapes.WholeLetter, "not-found", operation_id="get_dead_letter", tags=["dead letters"])
     def get(self, request: Request, key: int) -> Response:
         """Get a dead letter with its body and headers as text. Masked values stay masked."""
-        letter = DeadLetter.objects.select_related("source", "assignee").filter(pk=key).first()
+        readable = DeadLetter.objects.filter(source__in=permissions.readable_sources(person(request)))
+        letter = readable.select_related("source", "assignee").filter(pk=key).first()
         if letter is None:
             raise Http404
         shown = actions.shown(letter, by=person(request))

@@ -11,9 +11,10 @@ from django.utils import timezone
 from django.views.decorators.cache import never_cache
 from django.views.decorators.http import require_POST
 
-from console.accounts.forms import AwayForm, PersonalTokenForm, ServiceTokenForm
+from console.accounts.forms import OVERLAPS, AwayForm, PersonalTokenForm, ServiceTokenForm
 from console.people import signed_in
 from registry import permissions
+from registry.errors import DomainError
 from registry.models import Delegation, Person, Token
 from registry.services.accounts import tokens
 
@@ -50,7 +51,21 @@ def issue(request: HttpRequest) -> HttpResponse:
             expires_at=expires_at,
         )
     else:
-        token, plain = tokens.issue_personal(name=given["name"], person=by, by=by, expires_at=expires_at)
+        token, plain = tokens.issue_personal(
+            name=given["name"], person=by, by=by, expires_at=expires_at, is_read_only=given["is_read_only"]
+        )
+    return page(request, {"issued": token, "plain": plain})
+
+
+@never_cache
+@require_POST
+def rotate(request: HttpRequest, key: int) -> HttpResponse:
+    """Replace a token, and show the new one once."""
+    by, hours = signed_in(request), request.POST.get("hours", "")
+    old = get_object_or_404(_tokens(by), pk=key)
+    if hours not in OVERLAPS:
+        raise DomainError("The token was not rotated.", "Choose when the old token stops working.")
+    token, plain = tokens.rotate(old, overlap=timedelta(hours=int(hours)), by=by)
     return page(request, {"issued": token, "plain": plain})
 
 
@@ -76,6 +91,7 @@ def _context(by: Person) -> dict[str, object]:
         "tokens": _tokens(by)[:MAX_TOKENS],
         "personal_form": PersonalTokenForm(),
         "service_form": ServiceTokenForm() if may_issue else None,
+        "overlaps": OVERLAPS,
         "now": timezone.now(),
         "away_form": AwayForm(by=by),
         "delegations": Delegation.objects.filter(Q(holder=by) | Q(delegate=by), ends_at__gt=timezone.now())

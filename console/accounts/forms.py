@@ -11,18 +11,28 @@ from registry import permissions
 from registry.models import Environment, Person, System
 
 DAYS = [(30, "30 days"), (90, "90 days"), (365, "1 year"), (0, "Never")]
+OVERLAPS = {"24": "In 1 day", "168": "In 7 days", "1": "In 1 hour", "0": "Now"}
+"""When a rotated token stops working, by hours."""
 
 
-class PersonalTokenForm(forms.Form):
-    """A token that acts as its owner."""
+class TokenForm(forms.Form):
+    """The name and lifetime of a token."""
 
-    prefix = "personal"
     use_required_attribute = True
     name = forms.CharField(max_length=100, help_text="What the token is for, such as “laptop”.")
     days = forms.TypedChoiceField(choices=DAYS, coerce=int, initial=90, label="Expires after")
 
 
-class ServiceTokenForm(PersonalTokenForm):
+class PersonalTokenForm(TokenForm):
+    """A token that acts as its owner."""
+
+    prefix = "personal"
+    is_read_only = forms.BooleanField(
+        required=False, initial=True, label="Read only", help_text="Otherwise it can change whatever you can."
+    )
+
+
+class ServiceTokenForm(TokenForm):
     """A token that acts as a system in one environment."""
 
     prefix = "service"

@@ -4,6 +4,8 @@ from django.http import HttpRequest, HttpResponse
 from django.shortcuts import render
 
 from console.audit import log_filters
+from console.people import signed_in
+from registry import permissions
 from registry.models import Integration, Person, keyset
 from registry.services.audit import event_names, events
 
@@ -11,6 +13,7 @@ MAX_NAMES = 200
 
 
 def audit_log(request: HttpRequest) -> HttpResponse:
+    permissions.require_log_reader(signed_in(request))
     asked = log_filters.asked(request.GET)
     each = "each" in request.GET or bool(asked["request"])
     found = log_filters.events(asked)

@@ -110,6 +110,7 @@ def desk(request: HttpRequest, slug: str) -> tuple[Integration, Revision | None]
 def no_draft(request: HttpRequest, integration: Integration, *, status: int = 200) -> HttpResponse:
     """Explain why there is no draft to edit, and what to do about it."""
     context = subject.head(integration, by=signed_in(request), tab="design") | {"revision": integration.current}
+    context["is_foreign"] = not context["may_edit"] and permissions.may_edit(signed_in(request))
     return render(
         request, "console/authoring/edit_no_draft.html", context, status=status if context["may_edit"] else 403
     )

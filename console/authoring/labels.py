@@ -12,7 +12,7 @@ from django.urls import reverse
 
 from console.listings import INTEGRATIONS, MAX_CURSOR_LENGTH, ListQuery, plain
 from console.people import signed_in
-from registry import permissions
+from registry import permissions, scoping
 from registry.errors import Invalid
 from registry.models import Integration, Person, Tag, Tagging, keyset
 from registry.record.findings import Problem
@@ -35,7 +35,7 @@ class Act:
 
 def _owner(keys: list[int], given: QueryDict, by: Person) -> Outcome:
     username = given.get("owner", "").strip()
-    owner = Person.objects.filter(username=username.replace("\x00", "")).first() if username else None
+    owner = scoping.people().filter(username=username.replace("\x00", "")).first() if username else None
     if username and owner is None:
         raise Invalid([Problem("owner", "is not a known user name", "Choose one of the list, or leave it empty.")])
     return labels.set_owner(keys, owner, by=by)
@@ -124,7 +124,7 @@ def _page(
 def _offered(act: Act, rows: QuerySet[Integration]) -> dict[str, Any]:
     """Return the choices: all tags and users to add, or the tags that can be removed, with counts."""
     if act.name == "owner":
-        people = Person.objects.filter(is_active=True).order_by("username")
+        people = scoping.people().filter(is_active=True).order_by("username")
         return {"people": people[:MAX_OFFERED]}
     if act.name == "untag":
         borne = Tag.objects.filter(taggings__integration__in=rows).annotate(count=Count("taggings"))

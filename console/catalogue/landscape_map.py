@@ -9,6 +9,7 @@ from typing import Any
 from django.core.cache import cache
 from django.urls import reverse
 
+from registry import scoping
 from registry.exporters.landscape import (
     Graph,
     Layout,
@@ -105,7 +106,7 @@ def _systems(found: Iterable[Any]) -> set[str]:
 
 def _uses(wanted: Wanted) -> tuple[list[tuple[str, str, int]], dict[str, str]]:
     """Count uses between teams. The result is cached for a minute, because the query reads many rows."""
-    key = f"landscape:uses:{_digest(repr(wanted))}"
+    key = scoping.cache_key(f"landscape:uses:{_digest(repr(wanted))}")
     found = cache.get(key)
     if found is None:
         found = rows.uses_between_teams(wanted)

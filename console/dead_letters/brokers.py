@@ -19,6 +19,7 @@ from registry.models import Broker, DeadLetterSource, Person
 
 
 def brokers(request: HttpRequest) -> HttpResponse:
+    permissions.require_broker_reader(signed_in(request))
     used = DeadLetterSource.objects.select_related("integration").defer("integration__search_text", "sealed_key")
     found = Broker.objects.select_related("environment").prefetch_related(Prefetch("sources", used))
     context = {"brokers": found, "may_manage": permissions.may_manage_catalog(signed_in(request))}

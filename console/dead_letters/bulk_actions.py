@@ -6,13 +6,13 @@ from http import HTTPStatus
 
 from django.contrib import messages
 from django.http import Http404, HttpRequest, HttpResponse
-from django.shortcuts import get_object_or_404, redirect, render
+from django.shortcuts import redirect, render
 from django.urls import reverse
 from django.views.decorators.cache import never_cache
 from django.views.decorators.http import require_http_methods
 
 from console.dead_letters.letter_filters import LetterFilters
-from console.dead_letters.letters import placed
+from console.dead_letters.letters import readable
 from console.error_pages import status_of
 from console.numbers import number
 from console.people import signed_in
@@ -46,7 +46,8 @@ WORDS: Mapping[str, Words] = {
 @require_http_methods(["GET", "HEAD", "POST"])
 def every(request: HttpRequest, source: int) -> HttpResponse:
     """GET shows what an action would do to all matching messages. POST applies it to the messages that were shown."""
-    by, held = signed_in(request), get_object_or_404(placed(), pk=source)
+    by = signed_in(request)
+    held = readable(source, by)
     asked = LetterFilters.of(request.GET, held)
     act = request.GET.get("act") or "archive"
     if act not in WORDS:

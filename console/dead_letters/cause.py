@@ -31,13 +31,15 @@ def cause(request: HttpRequest, source: int, group: int) -> HttpResponse:
     letters: Any = DeadLetter.objects.filter(pk__in=_newest_of_each_state(found)).select_related("source")
     newest = letters.annotate(**route.failures()).order_by("-died_at", "-pk").first()
     clause = route.says(newest.failed_status, newest.failed_code) if newest else None
+    may_read = permissions.may_read_messages(by, held.pk)
     context = {
         "source": held,
         "group": found,
         "trend": charts.trend(trend),
         "recent": trend.recent,
         "newest": newest,
-        "shown": actions.shown(newest, by=by) if newest else None,
+        "shown": actions.shown(newest, by=by) if newest and may_read else None,
+        "may_read": may_read,
         "clause": clause,
         "advice": advise(
             opened=found.opened, trend=trend, clause=clause, fails_schema=bool(newest and newest.schema_problem)

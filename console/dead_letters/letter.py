@@ -73,6 +73,7 @@ def letter(request: HttpRequest, letter: int) -> HttpResponse:
     held = get_object_or_404(
         DeadLetter.objects.select_related("source__integration__in_force", "source__broker__environment", "assignee"),
         pk=letter,
+        source__in=permissions.readable_sources(by),
     )
     revealed, refused = "", None
     posted, why = request.POST, request.POST.get("why", "")
@@ -142,7 +143,9 @@ def _edited(request: HttpRequest, held: DeadLetter, by: Person) -> HttpResponse:
 def raw(request: HttpRequest, letter: int) -> HttpResponse:
     """Download the original body, if none of it is hidden."""
     by = signed_in(request)
-    held = get_object_or_404(DeadLetter.objects.select_related("source__integration"), pk=letter)
+    held = get_object_or_404(
+        DeadLetter.objects.select_related("source__integration"), pk=letter, source__in=permissions.readable_sources(by)
+    )
     return _file(held, actions.raw(held, by=by))
 
 

@@ -93,6 +93,7 @@ def source(request: HttpRequest, source: int) -> HttpResponse:
         "states": states,
         "counted_up_to": COUNTED_UP_TO,
         "redrives": held.redrives.select_related("requested_by").order_by("-requested_at", "-pk")[:5],
+        "may_read": permissions.may_read_messages(by, held.pk),
         "may_keep": permissions.may_keep_sources(by, held.integration),
         "may_redrive": permissions.may_redrive(by),
     }
@@ -103,7 +104,8 @@ def source(request: HttpRequest, source: int) -> HttpResponse:
 @require_http_methods(["GET", "HEAD", "POST"])
 def found(request: HttpRequest, source: int) -> HttpResponse:
     """List the matching messages of a source, with the actions for selected ones."""
-    by, held = signed_in(request), get_object_or_404(placed(), pk=source)
+    by = signed_in(request)
+    held = readable(source, by)
     refused: DomainError | None = None
     if request.method == "POST":
         try:
@@ -137,13 +139,20 @@ def found(request: HttpRequest, source: int) -> HttpResponse:
 
 def export(request: HttpRequest, source: int, format: str) -> HttpResponseBase:  # noqa: A002 - the address's word
     """Export the matching messages as a file."""
-    by, held = signed_in(request), get_object_or_404(placed(), pk=source)
+    by = signed_in(request)
+    held = readable(source, by)
     asked = LetterFilters.of(request.GET, held)
     return letters_export.letters(request, asked.letters(held, by), format)
 
 
 def placed() -> Any:
     return DeadLetterSource.objects.placed().defer("sealed_key")
+
+
+def readable(source: int, by: Person) -> DeadLetterSource:
+    """Return the source if the user may read its messages, or raise Http404."""
+    found: DeadLetterSource = get_object_or_404(placed() & permissions.readable_sources(by), pk=source)
+    return found
 
 
 def _clauses(route: Route, keys: list[int]) -> dict[int, Clause]:

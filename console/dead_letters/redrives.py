@@ -220,6 +220,7 @@ def _standing(request: HttpRequest, held: RedriveJob, by: Person) -> dict[str, A
         "refreshes": not is_over or (until is not None and now < until + LINGERS),
         "may_act": any(may.values()),
         "may_settle": may_redrive,
+        "may_read": may_redrive or permissions.may_read_messages(by, held.source_id),
         "note_label": _note_label(may),
         "how": HOW,
         "seconds": jobs.seconds(held)[:MAX_NAMED] if awaits else [],

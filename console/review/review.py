@@ -17,7 +17,7 @@ from console.authoring.editor import desk, no_draft
 from console.comparison import Comparison, compared
 from console.people import signed_in
 from console.review import discussion
-from registry import permissions
+from registry import permissions, scoping
 from registry.errors import DomainError, Invalid, NotAllowed, Stale
 from registry.models import Environment, Integration, Person, Review, Revision, Role, SignOff, Visit
 from registry.permissions import RoleOffer
@@ -244,7 +244,7 @@ def _review_page(
     yours = [each for each in seats if shown.is_open and each.missing and each.offer.allowed]
     if request.method == "GET" and shown.pk == rounds[0].pk:
         reviews.note_visit(shown, by=by)
-    found = [_finding(shown, each) for each in shown.findings]
+    found = [_finding(shown, each) for each in scoping.redacted_stored(shown.findings)]
     context = subject.head(integration, by=by, tab="review") | {
         "review": shown,
         "rounds": rounds,
@@ -271,7 +271,7 @@ def _review_page(
         "refused_thread": thread,
         "comment_problem": comment_problem,
         "may_comment": shown.pk == rounds[0].pk and shown.revision.state in _OPEN and permissions.may_comment(by),
-        "may_take": permissions.may_edit(by),
+        "may_take": permissions.may_edit(by, shown.integration),
         "places": discussion.places(difference["comparison"].changes, on),
         "on": on,
         "typed": {name: request.POST.get(name, "") for name in ("text", "value", "propose")},

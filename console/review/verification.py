@@ -5,7 +5,8 @@ from django.shortcuts import redirect, render
 
 from console import subject
 from console.numbers import number
-from registry import signing
+from console.people import signed_in
+from registry import permissions, signing
 from registry.models import Review
 from registry.services.review import evidence as bundles
 from registry.services.review import verification
@@ -26,6 +27,7 @@ def verify(request: HttpRequest, digest: str = "") -> HttpResponse:
 def evidence(request: HttpRequest, slug: str) -> HttpResponse:
     """Download the evidence for the round in `?review=`, or else for the newest."""
     integration = subject.find(slug)
+    permissions.require_log_reader(signed_in(request))
     rounds = Review.objects.filter(integration=integration).select_related("integration", "revision", "submitted_by")
     key = request.GET.get("review", "")
     if key and number(key) is None:

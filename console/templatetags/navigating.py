@@ -16,21 +16,21 @@ register = template.Library()
 @register.simple_tag(takes_context=True)
 def main_navigation(context: dict[str, Any], *, whole: bool = False) -> SafeString:
     """Render the main navigation with the current entry marked. With `whole`, include the pages of each entry."""
-    path = context["request"].path
-    here = navigation.place_of(path)
-    return _drawn(here, is_first=here is not None and here.url == path, whole=whole)
+    request = context["request"]
+    here, is_restricted = navigation.place_of(request.path), request.user.is_restricted
+    is_first = here is not None and here.pages_for(is_restricted=is_restricted)[0].url == request.path
+    return _drawn(here, is_first=is_first, whole=whole, is_restricted=is_restricted)
 
 
 @functools.cache
-def _drawn(here: Place | None, *, is_first: bool, whole: bool) -> SafeString:
+def _drawn(here: Place | None, *, is_first: bool, whole: bool, is_restricted: bool) -> SafeString:
     drawn = []
     for place in navigation.PLACES:
+        first, *others = place.pages_for(is_restricted=is_restricted)
         current = format_html(' aria-current="{}"', "page" if is_first else "true") if place is here else ""
-        drawn.append(format_html('<a href="{}"{}>{}</a>', place.url, current, place.label))
+        drawn.append(format_html('<a href="{}"{}>{}</a>', first.url, current, place.label))
         if whole:
-            drawn += [
-                format_html('<a class="is-below" href="{}">{}</a>', page.url, page.label) for page in place.pages[1:]
-            ]
+            drawn += [format_html('<a class="is-below" href="{}">{}</a>', page.url, page.label) for page in others]
     return mark_safe("".join(drawn))  # noqa: S308 - each piece is escaped above
 
 
@@ -43,7 +43,8 @@ def neighbours(context: dict[str, Any]) -> list[tuple[Page, bool]]:
     here = navigation.place_of(request.path)
     if here is None or not navigation.is_listed(here, request.path):
         return []
-    return [(page, _is_here(page, here, request)) for page in here.pages]
+    pages = here.pages_for(is_restricted=not request.user.is_authenticated or request.user.is_restricted)
+    return [(page, _is_here(page, here, request)) for page in pages]
 
 
 @register.simple_tag(takes_context=True)

@@ -162,7 +162,7 @@ def note(letter: DeadLetter, *, text: str, by: Person) -> LetterNote:
 
 def shown(letter: DeadLetter, *, by: Person) -> Shown:
     """Return the content of the message, without the values its source hides."""
-    permissions.require_reader(by)
+    permissions.require_message_reader(by, letter.source_id)
     try:
         return masking.shown(payloads.opened(letter), letter.source.masked)
     except Conflict as gone:
@@ -190,18 +190,22 @@ def reveal(letter: DeadLetter, path: str, *, reason: str, by: Person) -> str:
 @transaction.atomic
 def download(letter: DeadLetter, *, reason: str, by: Person) -> bytes:
     """Return the original body, including hidden values. The user and the reason are logged first."""
-    reason = _revealing(reason, by)
+    return _downloaded(letter, _revealing(reason, by), by=by)
+
+
+def _downloaded(letter: DeadLetter, reason: str, *, by: Person) -> bytes:
     body = payloads.opened(letter).body
     told = {"letter": letter.pk, "reason": reason, "sha256": payloads.sha256(body), "size": len(body)}
     _tell_of(letter, "letter.downloaded", told, by=by)
     return body
 
 
+@transaction.atomic
 def raw(letter: DeadLetter, *, by: Person) -> bytes:
-    """Return the original body, if the source hides nothing."""
-    permissions.require_reader(by)
+    """Return the original body, if the source hides nothing. The user is logged first."""
+    permissions.require_message_reader(by, letter.source_id)
     if not letter.source.masked:
-        return payloads.opened(letter).body
+        return _downloaded(letter, "", by=by)
     if permissions.may_reveal(by):
         raise Conflict("Values of these messages are hidden.", "Download it from its page, with a reason.")
     raise NotAllowed("Values of these messages are hidden.", "Ask the person on call.")

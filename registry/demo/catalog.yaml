@@ -4,9 +4,9 @@ teams:
   - {slug: payments, name: Payments, contact: "payments@groenmarkt.example, #team-payments", people: [paul]}
   - {slug: platform, name: Platform and infrastructure, contact: "platform@groenmarkt.example, #platform", people: [ivy, ops], is_platform: true}
   - {slug: fulfilment, name: Warehouses and fulfilment, contact: "fulfilment@groenmarkt.example, #team-fulfilment", people: [femke]}
-  - {slug: delivery, name: Delivery, contact: "delivery@groenmarkt.example, #team-delivery", people: [dario]}
-  - {slug: catalogue, name: Catalogue and prices, contact: "catalogue@groenmarkt.example, #team-catalogue", people: [nadia]}
-  - {slug: customer, name: Customer and loyalty, contact: "customer@groenmarkt.example, #team-customer", people: [lucas]}
+  - {slug: delivery, name: Delivery, contact: "delivery@groenmarkt.example, #team-delivery", people: [dario, erik]}
+  - {slug: catalogue, name: Catalogue and prices, contact: "catalogue@groenmarkt.example, #team-catalogue", people: [nadia, ben]}
+  - {slug: customer, name: Customer and loyalty, contact: "customer@groenmarkt.example, #team-customer", people: [lucas, ben]}
   - {slug: finance, name: Finance systems, contact: "finance-systems@groenmarkt.example, #finance-systems", people: [greta]}
 
 systems:

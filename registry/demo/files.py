@@ -23,6 +23,7 @@ class DemoPerson:
     try_this: str
     groups: tuple[str, ...] = ()
     staff: bool = False
+    external: bool = False
 
 
 @dataclass(frozen=True, slots=True)

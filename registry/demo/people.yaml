@@ -4,8 +4,8 @@ password: fresh-basil
 people:
   - username: ann
     name: Ann Vermeer
-    groups: [architects]
-    who: Architect; writes the design records
+    groups: [lead-architects]
+    who: Lead architect; writes the design records
     try_this: Sign “Live payment status” as author; change a retry in “Delivery slots”
   - username: cora
     name: Cora Lindqvist
@@ -58,5 +58,15 @@ people:
     try_this: See what the draft of “Payments to ledger” changes
   - username: mallory
     name: Mallory Quinn
-    who: A contractor without team or rights
+    who: An employee without team or rights
     try_this: Try to sign anything
+  - username: erik
+    name: Erik Sandberg
+    external: true
+    who: A contractor in Delivery; sees only its integrations
+    try_this: Search for “ledger” and find nothing
+  - username: audrey
+    name: Audrey Klein
+    groups: [auditors]
+    who: Auditor; reads everything, changes nothing
+    try_this: Verify the signatures of “Orders to payments”

@@ -1,5 +1,6 @@
 """The database models, with one module per subject."""
 
+from .access import AccessPolicy
 from .alerts import Alert
 from .approval import ApprovalRule, Delegation
 from .audit import ChainCheckpoint, ChainHead, Event
@@ -50,6 +51,7 @@ __all__ = [
     "MEANINGS",
     "NOBODY",
     "ROLE_SECTIONS",
+    "AccessPolicy",
     "Alert",
     "ApprovalRule",
     "Broker",

@@ -1,10 +1,15 @@
 """Users and teams."""
 
+from functools import cached_property
+
 from django.contrib.auth.models import AbstractUser, Permission
 from django.db import models
 from django.db.models import Q
 
 from .checks import SLUG
+
+INTERNAL_ONLY = ("manage_catalog", "write_any_record")
+"""Permissions that have no effect for external users, because they reach beyond their own teams."""
 
 
 def granted(codename: str) -> Q:
@@ -18,6 +23,9 @@ class Person(AbstractUser):
     """A user."""
 
     wants_mail = models.BooleanField(default=True)
+    is_external = models.BooleanField(
+        "external", default=False, db_default=False, help_text="Sees only the integrations of their own teams."
+    )
 
     class Meta:
         verbose_name_plural = "people"
@@ -27,9 +35,15 @@ class Person(AbstractUser):
         """The user's display name."""
         return self.get_full_name() or self.username
 
+    @cached_property
+    def is_restricted(self) -> bool:
+        """Whether the user sees only their own teams' integrations. An auditor from another company sees all."""
+        return self.is_external and not self.grants("audit").exists()
+
     def granted(self) -> models.QuerySet[Permission]:
         """The user's permissions of the registry, granted directly or through a group. Superusers have none."""
-        return Permission.objects.filter(Q(user=self) | Q(group__user=self), content_type__app_label="registry")
+        found = Permission.objects.filter(Q(user=self) | Q(group__user=self), content_type__app_label="registry")
+        return found.exclude(codename__in=INTERNAL_ONLY) if self.is_external else found
 
     def grants(self, codename: str) -> models.QuerySet[Permission]:
         """Select this permission of the registry if the user has it."""

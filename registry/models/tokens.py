@@ -4,6 +4,7 @@ from datetime import datetime
 
 from django.db import models
 from django.db.models import Q
+from django.utils import timezone
 
 from .catalog import Environment, System
 from .checks import SHA256
@@ -29,6 +30,8 @@ class Token(models.Model):
     expires_at = models.DateTimeField(null=True)
     revoked_at = models.DateTimeField(null=True)
     last_used_at = models.DateTimeField(null=True)
+    is_read_only = models.BooleanField(default=False, db_default=False)
+    rotated_at = models.DateTimeField(null=True)
 
     class Meta:
         ordering = ("-created_at", "-id")
@@ -43,6 +46,17 @@ class Token(models.Model):
 
     def __str__(self) -> str:
         return f"{self.name} (reg_{self.prefix}_…)"
+
+    @property
+    def scope(self) -> str:
+        """What the token may do: `settings` of its system, or `read` or `write` as its user."""
+        if self.kind == self.Kind.SERVICE:
+            return "settings"
+        return "read" if self.is_read_only else "write"
+
+    @property
+    def can_be_rotated(self) -> bool:
+        return self.rotated_at is None and self.is_valid_at(timezone.now())
 
     def is_valid_at(self, moment: datetime) -> bool:
         """Whether the token is valid at this time."""

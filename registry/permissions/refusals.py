@@ -6,8 +6,42 @@ from registry.models import Integration, Override, Person, RedriveJob, Review, S
 from . import rights, signing
 
 
+def require_changer(by: Person) -> None:
+    if not rights.may_change(by):
+        raise NotAllowed("Auditors can read everything, but can't change anything.", "Ask the team that owns it.")
+
+
+def require_writing_token(token: Token) -> None:
+    if token.is_read_only:
+        raise NotAllowed("This token can only read.", "Issue a token that can read and write on your account page.")
+
+
+def require_access_editor(by: Person) -> None:
+    if not rights.may_manage_catalog(by):
+        raise NotAllowed("Only administrators can change the access mode.", "Ask an administrator.")
+
+
+def require_log_reader(by: Person) -> None:
+    if not rights.may_read_trail(by):
+        raise NotAllowed("External users can't read the audit log.", "See the history of an integration instead.")
+
+
+def require_broker_reader(by: Person) -> None:
+    if not rights.may_read_brokers(by):
+        raise NotAllowed("External users can't see brokers.", "Ask an administrator.")
+
+
+def _refuse_other_architect(by: Person) -> None:
+    if rights.may_edit(by):
+        raise NotAllowed(
+            "This integration belongs to other teams.",
+            "Ask one of its architects, or ask an administrator to add you to one of its teams.",
+        )
+
+
 def require_writer(by: Person, integration: Integration) -> None:
     if not rights.may_edit(by, integration):
+        _refuse_other_architect(by)
         raise NotAllowed(
             "Only architects can edit design records.", "Ask an architect, or ask an administrator to make you one."
         )
@@ -36,11 +70,13 @@ def require_labeler(by: Person) -> None:
 
 def require_state_changer(by: Person, integration: Integration) -> None:
     if not rights.may_edit(by, integration):
+        _refuse_other_architect(by)
         raise NotAllowed("Only architects can change the state of an integration.", "Ask an architect.")
 
 
 def require_proposal_answerer(by: Person, integration: Integration) -> None:
     if not rights.may_edit(by, integration):
+        _refuse_other_architect(by)
         raise NotAllowed("Only architects can accept or decline a proposed value.", "Ask the author.")
 
 
@@ -99,9 +135,11 @@ def require_override_reviewer(by: Person, override: Override) -> None:
         raise NotAllowed("Someone else on call or an approver has to review an override.", "Ask one of them.")
 
 
-def require_reader(by: Person) -> None:
+def require_message_reader(by: Person, source: int) -> None:
     if not rights.may_read(by):
         raise NotAllowed("Your account is disabled.", "Ask an administrator.")
+    if not rights.may_read_messages(by, source):
+        raise NotAllowed("Only this integration's teams and people on call can read its messages.", "Ask one of them.")
 
 
 def require_letter_editor(by: Person) -> None:
@@ -157,6 +195,7 @@ def require_webhook_editor(by: Person) -> None:
 
 
 def require_token_issuer(by: Person) -> None:
+    require_changer(by)
     if not rights.may_issue_tokens(by):
         raise NotAllowed("Only administrators can issue service tokens.", "Ask an administrator.")
 

@@ -1,9 +1,12 @@
 """Whether a user may do something."""
 
-from django.db.models import QuerySet
+from django.db.models import Exists, OuterRef, Q, QuerySet
 
+from registry import scoping
 from registry.models import (
+    AccessPolicy,
     Contribution,
+    DeadLetterSource,
     IndexedParty,
     Integration,
     Membership,
@@ -18,6 +21,8 @@ from registry.models import (
 
 GROUPS = {
     "architects": ("write_record",),
+    "lead-architects": ("write_record", "write_any_record"),
+    "auditors": ("audit",),
     "approvers": ("approve_revision",),
     "administrators": ("manage_catalog",),
     "on-call": ("override_settings", "redrive_letters", "reveal_letters"),
@@ -37,18 +42,61 @@ def held(person: Person) -> frozenset[str]:
 
 
 def may_read(person: Person) -> bool:
-    """Whether the user may read design records, the catalog and the list of users. True for all active users."""
+    """Whether the user may read design records and the catalog. `scoping` limits which ones external users see."""
     return person.is_active
 
 
 def may_read_trail(person: Person) -> bool:
-    """Whether the user may read the audit log. True for all active users."""
-    return person.is_active
+    """Whether the user may read the audit log and evidence, which contain the IP addresses of other users."""
+    return person.is_active and not person.is_restricted
+
+
+def may_read_brokers(person: Person) -> bool:
+    """Whether the user may see brokers with their addresses."""
+    return person.is_active and not person.is_restricted
+
+
+def readable_sources(person: Person) -> QuerySet[DeadLetterSource]:
+    """Select the sources whose messages the user may read.
+
+    In strict mode that is for the teams of the approved version, people on call and auditors, and for approvers while
+    a redrive waits for them.
+    """
+    teams = Membership.objects.filter(person=person).values("team__slug")
+    party = IndexedParty.objects.filter(revision=OuterRef("integration__in_force"), team_slug__in=teams)
+    reads_all = person.granted().filter(codename__in=("redrive_letters", "reveal_letters", "audit"))
+    waiting = RedriveJob.objects.filter(source=OuterRef("pk"), state=RedriveJob.State.AWAITING_APPROVAL)
+    approves = Exists(waiting) & Exists(person.grants("approve_revision"))
+    return DeadLetterSource.objects.filter(_is_open_to(person) | Exists(reads_all) | Exists(party) | approves)
+
+
+def may_read_messages(person: Person, source: int) -> bool:
+    """Whether the user may read the messages of this source. Counts and causes are visible with the integration."""
+    return person.is_active and readable_sources(person).filter(pk=source).exists()
+
+
+def may_change(person: Person) -> bool:
+    """Whether the user may change anything but their own account. Auditors may not, whatever other roles they have."""
+    return not holds(person, "audit")
+
+
+def editable_integrations(person: Person) -> QuerySet[Integration]:
+    """Select the integrations that the user may edit. In strict mode, architects edit those of their own teams."""
+    own = Q(pk__in=scoping.own_integrations(person))
+    reach = _is_open_to(person) | Exists(person.grants("write_any_record")) | own
+    return Integration.objects.filter(Exists(person.grants("write_record")), reach)
 
 
 def may_edit(person: Person, integration: Integration | None = None) -> bool:
-    """Whether the user may edit design records."""
-    return holds(person, "write_record")
+    """Whether the user may edit this design record, or without one, whether they are an architect."""
+    if integration is None:
+        return holds(person, "write_record")
+    return person.is_active and editable_integrations(person).filter(pk=integration.pk).exists()
+
+
+def _is_open_to(person: Person) -> Q:
+    """Whether access is not strict. For external users it always is."""
+    return Q(pk__in=[]) if person.is_external else Q(Exists(AccessPolicy.objects.filter(is_strict=False)))
 
 
 def may_agree_to_retire(person: Person, integration: Integration) -> bool:
@@ -93,13 +141,13 @@ def may_reveal(person: Person) -> bool:
 
 def may_keep_sources(person: Person, integration: Integration) -> bool:
     """Whether the user may configure the dead letter sources of an integration: catalog managers, and leads of its
-    teams.
+    teams unless they are external.
     """
     if holds(person, "manage_catalog"):
         return True
     teams = IndexedParty.objects.filter(revision=integration.in_force_id).exclude(team_slug="")
     led = Membership.objects.filter(person=person, is_lead=True, team__slug__in=teams.values("team_slug"))
-    return bool(person.is_active and led.exists())
+    return person.is_active and not person.is_external and led.exists()
 
 
 def may_keep_checks(person: Person, integration: Integration) -> bool:
@@ -161,7 +209,7 @@ def may_revoke(person: Person, token: Token) -> bool:
 
 
 def may_withdraw(person: Person, review: Review) -> bool:
-    return person.pk == review.submitted_by_id or holds(person, "write_record")
+    return person.pk == review.submitted_by_id or may_edit(person, review.integration)
 
 
 def contributions_since_approval(integration: Integration) -> QuerySet[Contribution]:

@@ -5,6 +5,7 @@ from dataclasses import dataclass
 from django.db.models import Exists, Q, QuerySet
 from django.utils import timezone
 
+from registry import scoping
 from registry.models import (
     Delegation,
     IndexedParty,
@@ -58,7 +59,7 @@ def deputies_for(holder: Person) -> QuerySet[Person]:
     )
     if holds(holder, "approve_revision"):
         found |= Q(pk__in=Person.objects.filter(granted("approve_revision")).values("pk"))
-    return Person.objects.filter(found, is_active=True).exclude(pk=holder.pk)
+    return scoping.people().filter(found, is_active=True).exclude(pk=holder.pk)
 
 
 def roles_for(person: Person, review: Review) -> list[RoleOffer]:

@@ -177,7 +177,7 @@ def edit_diffs_of(letter: DeadLetter, made: Iterable[PayloadEdit], *, by: Person
     """Return what each of these edits changes in the original message, by the edit's key. Empty if the payload can't be
     decrypted.
     """
-    permissions.require_reader(by)
+    permissions.require_message_reader(by, letter.source_id)
     try:
         original = payloads.opened(letter)
         return {each.pk: _edit_diff(letter, each, original) for each in made}

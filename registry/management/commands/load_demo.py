@@ -112,6 +112,7 @@ def load_people() -> dict[str, Person]:
                 "password": password,
                 "is_staff": each.staff,
                 "is_superuser": each.staff,
+                "is_external": each.external,
             },
         )
         if made:

@@ -10,7 +10,7 @@ from django.db.models import Q
 from django.utils import timezone
 
 from registry import permissions
-from registry.errors import NotAllowed
+from registry.errors import Conflict, NotAllowed
 from registry.models import Environment, Person, System, Token
 from registry.services.audit import events
 from registry.services.text import Reading
@@ -32,11 +32,38 @@ def issue_service(
 
 
 @transaction.atomic
-def issue_personal(*, name: str, person: Person, by: Person, expires_at: datetime | None = None) -> tuple[Token, str]:
+def issue_personal(
+    *, name: str, person: Person, by: Person, expires_at: datetime | None = None, is_read_only: bool = False
+) -> tuple[Token, str]:
     """Issue a token for the user who requests it. Return it with its plain text, which can't be retrieved later."""
     if by.pk != person.pk or not by.is_active:
         raise NotAllowed("Only the owner can issue a personal token.", "Ask that person to issue it.")
-    return _issue(Token(kind=Token.Kind.PERSONAL, person=person), name, expires_at, {"person": person.username}, by=by)
+    token = Token(kind=Token.Kind.PERSONAL, person=person, is_read_only=is_read_only)
+    return _issue(token, name, expires_at, {"person": person.username}, by=by)
+
+
+@transaction.atomic
+def rotate(token: Token, *, overlap: timedelta, by: Person) -> tuple[Token, str]:
+    """Issue a token with the same name, scope and lifetime. The old one works for `overlap`, or until it expires."""
+    permissions.require_token_revoker(by, token)
+    old, now = Token.objects.select_for_update(no_key=True).get(pk=token.pk), timezone.now()
+    if not old.can_be_rotated:
+        raise Conflict("This token has expired, or was already revoked or rotated.", "Issue a new token.")
+    expires_at = old.expires_at and now + (old.expires_at - old.created_at)
+    old.rotated_at, old.expires_at = now, min(now + overlap, old.expires_at or now + overlap)
+    old.save(update_fields=("rotated_at", "expires_at"))
+    if old.person:
+        new, plain = issue_personal(
+            name=old.name, person=old.person, by=by, expires_at=expires_at, is_read_only=old.is_read_only
+        )
+    else:
+        assert old.system and old.environment
+        new, plain = issue_service(
+            name=old.name, system=old.system, environment=old.environment, by=by, expires_at=expires_at
+        )
+    data = {"name": old.name, "replaced_by": new.prefix, "expires_at": old.expires_at.isoformat()}
+    events.record("token.rotated", by=by, subject=f"token/{old.prefix}", data=data)
+    return new, plain
 
 
 @transaction.atomic
@@ -86,6 +113,6 @@ def _issue(
     token.digest, token.created_by, token.created_at, token.expires_at = digest_of(plain), by, now, expires_at
     token.save()
     expiry = expires_at.isoformat() if expires_at else None
-    data = {"name": token.name, "kind": str(token.kind), "expires_at": expiry, **about}
+    data = {"name": token.name, "kind": str(token.kind), "scope": token.scope, "expires_at": expiry, **about}
     events.record("token.issued", by=by, subject=f"token/{token.prefix}", data=data)
     return token, plain

@@ -17,6 +17,7 @@ from registry.services.text import Reading
 MAX_AT_ONCE = 5_000
 MAX_TAGS = 20
 MAX_TAG_LENGTH = 50
+FOREIGN = "belongs to other teams"
 RETIRED = "is retired and can't be changed"
 
 
@@ -44,7 +45,7 @@ def tag(chosen: Collection[int], words: Iterable[str], *, by: Person) -> Outcome
         count = len(borne[each.pk] | slugs)
         return f"would have {count} tags; {MAX_TAGS} is the maximum" if count > MAX_TAGS else ""
 
-    outcome, changing = _sort(held, reason_against, lambda each: slugs <= borne[each.pk])
+    outcome, changing = _sort(held, by, reason_against, lambda each: slugs <= borne[each.pk])
     Tagging.objects.bulk_create(
         Tagging(integration=each, tag_id=tags[slug]) for each in changing for slug in sorted(slugs - borne[each.pk])
     )
@@ -59,7 +60,7 @@ def untag(chosen: Collection[int], words: Iterable[str], *, by: Person) -> Outco
     slugs = read_tags(words)
     held = _hold(chosen)
     borne = _tags_of(held)
-    outcome, changing = _sort(held, lambda each: "", lambda each: not slugs & borne[each.pk])
+    outcome, changing = _sort(held, by, lambda each: "", lambda each: not slugs & borne[each.pk])
     Tagging.objects.filter(integration__in=changing, tag__slug__in=slugs).delete()
     _tell("integration.untagged", {each: (borne[each.pk], borne[each.pk] - slugs) for each in changing}, by=by)
     return outcome
@@ -72,7 +73,7 @@ def set_owner(chosen: Collection[int], owner: Person | None, *, by: Person) -> O
     if owner is not None and not owner.is_active:
         raise Invalid([Problem("owner", f"{owner.username} has a disabled account", "Choose someone else.")])
     held = _hold(chosen)
-    outcome, changing = _sort(held, lambda each: "", lambda each: each.owner_id == (owner and owner.pk))
+    outcome, changing = _sort(held, by, lambda each: "", lambda each: each.owner_id == (owner and owner.pk))
     before = {each.pk: each.owner.username if each.owner else None for each in changing}
     Integration.objects.filter(pk__in=before).update(owner=owner)
     after = owner.username if owner else None
@@ -117,12 +118,17 @@ def _tags_of(held: list[Integration]) -> dict[int, set[str]]:
 
 
 def _sort(
-    held: list[Integration], refuses: Callable[[Integration], str], has_it: Callable[[Integration], bool]
+    held: list[Integration], by: Person, refuses: Callable[[Integration], str], has_it: Callable[[Integration], bool]
 ) -> tuple[Outcome, list[Integration]]:
     """Return the result so far, and the integrations that will be changed."""
     outcome, changing = Outcome(), []
+    keys = [each.pk for each in held]
+    editable = set(permissions.editable_integrations(by).filter(pk__in=keys).values_list("pk", flat=True))
     for each in held:
-        if reason := reason_against(each) or refuses(each):
+        if each.pk not in editable:
+            # External users don't learn that it exists.
+            outcome.refused += [] if by.is_restricted else [(each, FOREIGN)]
+        elif reason := reason_against(each) or refuses(each):
             outcome.refused.append((each, reason))
         elif has_it(each):
             outcome.unchanged += 1

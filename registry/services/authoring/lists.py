@@ -2,6 +2,7 @@
 
 from django.db import IntegrityError, transaction
 
+from registry import permissions
 from registry.errors import Conflict, Invalid, NotAllowed
 from registry.models import ListPreference, Person, SavedView
 from registry.models.lists import LISTS, MAX_QUERY_LENGTH
@@ -16,6 +17,8 @@ MAX_NAME_LENGTH = 60
 @transaction.atomic
 def save(*, page: str, name: str, query: str, is_shared: bool = False, by: Person) -> SavedView:
     """Save the current filters of a list under a name. A view of the same name is replaced."""
+    if is_shared:
+        permissions.require_changer(by)
     name = _name(name)
     if page not in LISTS or len(query) > MAX_QUERY_LENGTH:
         raise Invalid([Problem("query", "can't be saved as a view", "Use fewer filters.")])
@@ -33,6 +36,8 @@ def save(*, page: str, name: str, query: str, is_shared: bool = False, by: Perso
 @transaction.atomic
 def change(view: SavedView, *, name: str, is_shared: bool, by: Person) -> SavedView:
     """Rename a view, or change whether it is shared."""
+    if is_shared:
+        permissions.require_changer(by)
     held = _own(view, by=by)
     before = _said(held)
     held.name, held.is_shared = _name(name), is_shared

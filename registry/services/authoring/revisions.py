@@ -7,7 +7,7 @@ from typing import Any
 from django.db import transaction
 from django.utils import timezone
 
-from registry import permissions
+from registry import permissions, scoping
 from registry.diff import compare
 from registry.errors import Conflict, Invalid, Stale
 from registry.models import Contribution, Event, Integration, Person, Revision, Version
@@ -149,8 +149,14 @@ def findings(revision: Revision) -> list[Finding]:
 
 
 def found_in(revision: Revision, record: DesignRecord) -> list[Finding]:
-    """Return the findings of a record as if it were the content of this version."""
-    return in_order(record, [*check(record, entries.names_in(record)), *across.findings(revision, record)])
+    """Return the findings of a record as if it were the content of this version, as the user may read them."""
+    return scoping.redacted(found_in_full(revision, record))
+
+
+def found_in_full(revision: Revision, record: DesignRecord) -> list[Finding]:
+    """Return the same with the details of all other integrations, for storing."""
+    with scoping.lifted():
+        return in_order(record, [*check(record, entries.names_in(record)), *across.findings(revision, record)])
 
 
 def found_on_saving(revision: Revision, record: DesignRecord) -> list[Finding]:

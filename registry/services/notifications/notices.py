@@ -4,9 +4,10 @@ from collections.abc import Iterable
 
 from django.conf import settings
 from django.db.models import Q, QuerySet
-from django.urls import reverse
+from django.urls import resolve, reverse
 from django.utils import timezone
 
+from registry import scoping
 from registry.models import (
     Comment,
     Contribution,
@@ -287,7 +288,7 @@ def webhook_gone(webhook: Webhook) -> None:
 
 
 def _tell(people: Iterable[Person], kind: str, title: str, text: str, url: str) -> None:
-    told = sorted({person for person in people if person.is_active}, key=lambda person: person.pk)
+    told = sorted({person for person in people if _may_open(person, url)}, key=lambda person: person.pk)
     now = timezone.now()
     Notice.objects.bulk_create(
         Notice(person=person, kind=kind, title=title[:300], text=text, url=url, at=now) for person in told
@@ -296,6 +297,13 @@ def _tell(people: Iterable[Person], kind: str, title: str, text: str, url: str) 
     if addresses:
         letter = f"{text}\n\n{settings.PUBLIC_URL.rstrip('/')}{url}"
         outbox.put("mail", *({"to": address, "subject": title, "text": letter} for address in addresses))
+
+
+def _may_open(person: Person, url: str) -> bool:
+    """Whether the user can open the page of a notice. External users hear nothing more of a team that they left."""
+    if person.is_active and person.is_restricted and (slug := resolve(url.partition("#")[0]).kwargs.get("slug")):
+        return Integration.objects.filter(slug=slug, pk__in=scoping.own_integrations(person)).exists()
+    return person.is_active
 
 
 def _review_page(integration: Integration) -> str:

@@ -8,7 +8,7 @@ from typing import Any
 from django.db import transaction
 from django.utils import timezone
 
-from registry import permissions
+from registry import permissions, scoping
 from registry.diff import compare, is_breaking
 from registry.errors import Invalid
 from registry.live.document import compile_settings
@@ -18,7 +18,7 @@ from registry.record import DesignRecord, documents
 from registry.record.findings import Finding, Problem, Severity
 from registry.services import locks
 from registry.services.audit import events
-from registry.services.authoring.revisions import findings, require_fresh, require_open, subject
+from registry.services.authoring.revisions import found_in_full, require_fresh, require_open, subject
 from registry.services.notifications import notices
 from registry.services.review import approvals
 from registry.services.text import Reading
@@ -44,10 +44,11 @@ def submit(
     integration, held = locks.revision(draft.pk)
     require_open(integration, held)
     require_fresh(held, if_match)
-    found = findings(held)
-    _refuse_errors(found)
+    found = found_in_full(held, held.record)
+    shown = scoping.redacted(found)
+    _refuse_errors(shown)
     _refuse_oversized(held.record)
-    reasons = _justified(found, justifications or {}, reading)
+    reasons = _justified(shown, justifications or {}, reading)
     reading.done()
     now = timezone.now()
     held.state, held.change_note, held.updated_at = Revision.State.IN_REVIEW, note, now

@@ -1,0 +1,42 @@
+"""Who can see and do what, and the switch for strict mode."""
+
+from django.contrib import messages
+from django.db.models import QuerySet
+from django.http import HttpRequest, HttpResponse
+from django.shortcuts import redirect, render
+from django.views.decorators.http import require_http_methods
+
+from console.people import signed_in
+from registry import permissions
+from registry.errors import DomainError
+from registry.models import Person, granted
+from registry.services.accounts import access as modes
+
+MAX_NAMED = 20
+
+
+@require_http_methods(["GET", "HEAD", "POST"])
+def access(request: HttpRequest) -> HttpResponse:
+    by = signed_in(request)
+    if request.method == "POST":
+        permissions.require_access_editor(by)
+        mode = request.POST.get("mode")
+        if mode not in ("strict", "open"):
+            raise DomainError("The mode is missing.", "Choose strict or open.")
+        modes.set_mode(is_strict=mode == "strict", by=by)
+        messages.success(request, f"Access is {mode} now.")
+        return redirect("access")
+    may_manage = permissions.may_manage_catalog(by)
+    context = {
+        "is_strict": modes.is_strict(),
+        "may_manage": may_manage,
+        "roles": set(by.groups.values_list("name", flat=True)),
+        "without_team": _architects_without_team()[:MAX_NAMED] if may_manage else [],
+    }
+    return render(request, "console/accounts/access.html", context)
+
+
+def _architects_without_team() -> QuerySet[Person]:
+    """Select the architects who can edit almost nothing in strict mode."""
+    architects = Person.objects.filter(granted("write_record"), is_active=True, memberships__isnull=True)
+    return architects.exclude(pk__in=Person.objects.filter(granted("write_any_record"))).distinct().order_by("username")

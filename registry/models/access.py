@@ -1,0 +1,20 @@
+"""The access mode of the installation."""
+
+from django.db import models
+from django.db.models import Q
+
+
+class AccessPolicy(models.Model):
+    """The only row says whether access is strict. Without a row, as in a new installation, it is."""
+
+    is_strict = models.BooleanField()
+
+    class Meta:
+        constraints = (models.CheckConstraint(condition=Q(id=1), name="access_policy_once"),)
+        permissions = (
+            ("write_any_record", "Can write the design records of all teams"),
+            ("audit", "Can read everything and change nothing"),
+        )
+
+    def __str__(self) -> str:
+        return "strict" if self.is_strict else "open"

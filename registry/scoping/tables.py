@@ -1,0 +1,132 @@
+"""The rows of each table that an external user sees.
+
+Rows that belong to an integration are visible with it. A table without a rule appears empty.
+"""
+# ruff: noqa: S608 - the only value in these statements is the integer id of a user
+
+from functools import cache
+
+from django.apps import apps
+from django.db.models import Model
+from django.db.models.expressions import RawSQL
+
+from registry.models import Integration, Person
+
+_OWN = """
+    SELECT integration.id FROM public.registry_membership membership
+    JOIN public.registry_team team ON team.id = membership.team_id
+    JOIN public.registry_indexedparty party ON party.team_slug = team.slug
+    JOIN public.registry_revision revision ON revision.id = party.revision_id
+    JOIN public.registry_integration integration ON integration.id = revision.integration_id
+    WHERE membership.person_id = {person} AND revision.id IN (integration.current_id, integration.in_force_id)
+    UNION ALL SELECT id FROM public.registry_integration WHERE owner_id = {person}
+    UNION ALL SELECT id FROM public.registry_integration WHERE created_by_id = {person} AND in_force_id IS NULL
+"""
+SETS = f"""
+    scope_integration AS MATERIALIZED (SELECT id, slug FROM public.registry_integration WHERE id IN ({_OWN})),
+    scope_party AS MATERIALIZED (
+        SELECT DISTINCT system_slug, team_slug FROM public.registry_indexedparty WHERE revision_id IN (
+            SELECT id FROM public.registry_revision WHERE integration_id IN (SELECT id FROM scope_integration))),
+    scope_membership AS MATERIALIZED (SELECT team_id FROM public.registry_membership WHERE person_id = {{person}}),
+    scope_system AS MATERIALIZED (
+        SELECT id, slug, team_id FROM public.registry_system WHERE slug IN (SELECT system_slug FROM scope_party)
+        UNION SELECT id, slug, team_id FROM public.registry_system WHERE team_id IN (TABLE scope_membership)),
+    scope_team AS MATERIALIZED (
+        SELECT id, slug FROM public.registry_team WHERE is_platform OR slug IN (SELECT team_slug FROM scope_party)
+        OR id IN (TABLE scope_membership UNION SELECT team_id FROM scope_system))
+"""
+"""Sets that the rules refer to. PostgreSQL computes only those that a statement uses."""
+
+_OF_INTEGRATION = "integration_id IN (SELECT id FROM scope_integration)"
+_OF_CHAIN = "chain IN (SELECT slug FROM scope_integration)"
+_SOURCES = f"FROM public.registry_deadlettersource WHERE {_OF_INTEGRATION}"
+_ENTRY = f"""({_OF_INTEGRATION} OR integration_id IS NULL AND (kind = 'environment' OR pointer IN (
+    SELECT 'system/' || slug FROM scope_system UNION ALL SELECT 'team/' || slug FROM scope_team)))"""
+_SURVEY_FINDING = f"""{_OF_INTEGRATION} AND NOT EXISTS (
+    SELECT FROM jsonb_array_elements(elsewhere) other
+    WHERE other ->> 'integration' NOT IN (SELECT slug FROM scope_integration))"""
+
+CONDITIONS = {
+    "registry_integration": "id IN (SELECT id FROM scope_integration)",
+    "registry_event": _OF_CHAIN,
+    "registry_chainhead": _OF_CHAIN,
+    "registry_system": "id IN (SELECT id FROM scope_system)",
+    "registry_instance": "system_id IN (SELECT id FROM scope_system)",
+    "registry_team": "id IN (SELECT id FROM scope_team)",
+    "registry_membership": "team_id IN (SELECT id FROM scope_team)",
+    "registry_tag": f"id IN (SELECT tag_id FROM public.registry_tagging WHERE {_OF_INTEGRATION})",
+    "registry_broker": f"""id IN (SELECT broker_id {_SOURCES}) OR slug IN (
+        SELECT topic.broker FROM public.registry_indexedtopic topic
+        JOIN public.registry_revision revision ON revision.id = topic.revision_id WHERE {_OF_INTEGRATION})""",
+    "registry_consumerlag": f"""topic IN (
+        SELECT topic.name FROM public.registry_indexedtopic topic
+        JOIN public.registry_revision revision ON revision.id = topic.revision_id WHERE {_OF_INTEGRATION})""",
+    "registry_ledger": f"source_id IN (SELECT id {_SOURCES})",
+    "registry_searchentry": _ENTRY,
+    "registry_searchword": f"""EXISTS (
+        SELECT FROM public.registry_searchentry WHERE vector @@ quote_literal(text)::tsquery AND {_ENTRY})""",
+    "registry_surveyfinding": _SURVEY_FINDING,
+    "registry_savedview": "owner_id = {person}",
+    "registry_listpreference": "person_id = {person}",
+    "registry_notice": "person_id = {person}",
+    "registry_token": "person_id = {person}",
+    "registry_upload": "person_id = {person}",
+    **dict.fromkeys(
+        ("registry_webhook", "registry_delivery", "registry_deliveryattempt", "registry_outboxmessage"), "false"
+    ),
+}
+QUERIES = {
+    "registry_survey": f"""
+        SELECT id, taken_at, covers, (SELECT count(*) FROM scope_integration) AS integrations,
+            (SELECT count(*) FROM public.registry_surveyfinding WHERE {_SURVEY_FINDING}) AS found
+        FROM public.registry_survey""",
+}
+"""Tables with totals over all integrations, which are counted again."""
+SHARED = frozenset(
+    {
+        "registry_accesspolicy",
+        "registry_approvalrule",
+        "registry_databasemark",
+        "registry_delegation",
+        "registry_environment",
+        "registry_person",
+        "registry_person_groups",
+        "registry_person_user_permissions",
+        "registry_releasecounter",
+    }
+)
+"""Tables that are visible in full. Any row may name a user, so lists of users have a limit of their own: `people`."""
+
+
+def own_integrations(person: Person) -> RawSQL:
+    """Select the ids of the integrations that one of the user's teams is party to, that the user owns, or that the user
+    created and that are not approved yet.
+    """
+    return RawSQL(_OWN.format(person=int(person.pk)), ())  # noqa: S611
+
+
+@cache
+def visible_rows() -> dict[str, str]:
+    """Return the query that replaces each table, with `{person}` for the id of the user."""
+    conditions = {model._meta.db_table: condition_of(model) or "false" for model in limited_models()} | CONDITIONS
+    return {table: f"SELECT * FROM public.{table} WHERE {where}" for table, where in conditions.items()} | QUERIES
+
+
+def limited_models() -> list[type[Model]]:
+    every = apps.get_app_config("registry").get_models(include_auto_created=True)
+    return [model for model in every if model._meta.db_table not in SHARED]
+
+
+def condition_of(model: type[Model]) -> str:
+    """Return the condition that follows the shortest chain of required foreign keys to an integration, or ""."""
+    found = []
+    for field in model._meta.fields:
+        parent = field.related_model
+        if field.null or not isinstance(parent, type):
+            continue
+        if parent is Integration:
+            return f"{field.column} IN (SELECT id FROM scope_integration)"
+        if above := condition_of(parent):
+            keys = f"SELECT {parent._meta.pk.column} FROM public.{parent._meta.db_table} WHERE {above}"
+            found.append(f"{field.column} IN ({keys})")
+    return min(found, key=lambda each: each.count("SELECT"), default="")

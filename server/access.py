@@ -1,0 +1,56 @@
+"""Middleware that applies the limits of external users and auditors to every route."""
+
+from collections.abc import Iterator
+from http import HTTPStatus
+from typing import Any
+
+from django.conf import settings
+from django.http import HttpRequest, HttpResponse, StreamingHttpResponse
+from django.http.response import HttpResponseBase
+from django.shortcuts import render
+
+from registry import permissions, scoping
+from registry.errors import NotAllowed
+from registry.models import Person
+from server.middleware import Respond
+
+PERSONAL_ROUTES = ("account/", "sign-in/", "sign-out/", "notices/", "lists/<plain:page>/")
+"""The beginnings of the routes at which users change only their own account and preferences. Auditors may, too."""
+
+
+class Access:
+    """Handles users with a session. `api.auth` does the same for users with a token."""
+
+    def __init__(self, respond: Respond) -> None:
+        self.respond = respond
+
+    def __call__(self, request: HttpRequest) -> HttpResponseBase:
+        scope = scoping.Scope()
+        with scope.applied():
+            response = self.respond(request)
+        if scope.person and isinstance(response, StreamingHttpResponse):
+            response.streaming_content = _within(scope, iter(response))
+        return response
+
+    def process_view(self, request: HttpRequest, *_: Any) -> HttpResponse | None:
+        if settings.SESSION_COOKIE_NAME not in request.COOKIES or not isinstance(request.user, Person):
+            return None
+        scoping.admit(request.user)
+        assert request.resolver_match is not None
+        if request.method in ("GET", "HEAD", "OPTIONS") or request.resolver_match.route.startswith(PERSONAL_ROUTES):
+            return None
+        try:
+            permissions.require_changer(request.user)
+        except NotAllowed as refusal:
+            return render(request, "403.html", {"refusal": refusal}, status=HTTPStatus.FORBIDDEN)
+        return None
+
+
+def _within(scope: scoping.Scope, chunks: Iterator[bytes]) -> Iterator[bytes]:
+    """Apply the scope to a download, whose rows are read after the view has returned."""
+    while True:
+        with scope.applied():
+            chunk = next(chunks, None)
+        if chunk is None:
+            return
+        yield chunk

@@ -1,0 +1,156 @@
+"""The demo as the team Customer sees it: an own integration and a foreign one, with all that has an address."""
+
+import re
+from dataclasses import dataclass
+from datetime import timedelta
+from urllib.parse import quote
+
+from django.urls import URLResolver, get_resolver
+from django.utils import timezone
+
+from registry.models import (
+    Alert,
+    Comment,
+    Environment,
+    Integration,
+    Membership,
+    Person,
+    Revision,
+    ScheduledRelease,
+    Team,
+    Thread,
+)
+from registry.services.authoring import revisions
+from registry.services.live import overrides
+from tests import landscape, letters, states
+
+KINDS = {
+    "member": (),
+    "architect": ("architects",),
+    "operator": ("administrators", "approvers", "on-call"),
+    "auditor": ("auditors",),
+    "external": ("lead-architects", "administrators", "approvers", "on-call"),
+}
+"""The roles of each kind of user. The external user has all that there are, so that every page is rendered."""
+IN_TEAM = ("member", "architect", "external")
+FOREIGN_BODY = "foreign-card-number"
+FOREIGN = re.compile(
+    r"(?<!e\.g\. )orders.to.payments|payments.to.ledger|orders.to.stock|supplier.price|supplier.hub|"
+    "Paul Okafor|Greta Nilsson|Mallory|"
+    f"Finance systems|/teams/payments/|/systems/payment-service/|Peak season by|(?-i:Foreign)|{FOREIGN_BODY}",
+    re.IGNORECASE,
+)
+"""Names that nothing of the team Customer refers to."""
+ANYWHERE = {
+    "section": "overview",
+    "role": "approver",
+    "format": "csv",
+    "page": "integrations",
+    "version": "in-force",
+    "environment": "production",
+    "rendering": "prometheus-rules",
+    "upload": "00000000-0000-0000-0000-000000000000",
+    "form": "yml",
+}
+QUERIES = {
+    "/live/diff/": "?environment=staging&to=<release>",
+    "/live/roll-back/": "?environment=staging&to=<release>",
+    "/live/release/": "?environment=belgium",
+    "/live/override/": "?environment=production",
+    "/can-release": "?to=production",
+    "/lists/integrations/labels/": "?act=tag&all=1",
+}
+"""The query that a route needs, by its end."""
+PARAMETER = re.compile(r"<(?:(\w+):)?(\w+)>")
+
+
+@dataclass
+class Side:
+    """Values for the parameters of routes: by the segment before the parameter and its name, or by its name alone."""
+
+    values: dict[str, object]
+
+    def url(self, route):
+        def value(found):
+            before = route[: found.start()].rstrip("/").rpartition("/")[2]
+            given = self.values.get(f"{before}/{found[2]}") or self.values.get(found[2])
+            return quote(str(given or (0 if found[1] == "int" else "none")))
+
+        return PARAMETER.sub(value, route + QUERIES.get(route.rpartition(">")[2], ""))
+
+
+def routes(patterns=None, prefix="/"):
+    """Yield every route. Django's admin has permissions of its own, and is represented by its first page."""
+    for each in get_resolver().url_patterns if patterns is None else patterns:
+        if isinstance(each, URLResolver) and each.app_name != "admin":
+            yield from routes(each.url_patterns, prefix + str(each.pattern))
+        else:
+            yield prefix + str(each.pattern)
+
+
+def set_up(kind):
+    """Return a user of this kind, and the own and the foreign side."""
+    states.restore_demo()
+    states.forget_caches()
+    person = landscape.person("kim", "Kim Kerr")
+    person.groups.set(map(landscape.group_of, KINDS.get(kind, ())))
+    person.is_external = kind == "external"
+    person.save()
+    if kind in IN_TEAM:
+        Membership.objects.create(person=person, team=Team.objects.get(slug="customer"))
+    own = side("orders-to-loyalty", "Own", system="loyalty-service", team="customer")
+    foreign = side(
+        "orders-to-payments", "Foreign", system="payment-service", team="payments", topics_of="delivery-slots"
+    )
+    return person, own, foreign
+
+
+def side(slug, word, *, system, team, topics_of=""):
+    integration, place = Integration.objects.get(slug=slug), Environment.objects.get(slug="staging")
+    by, approved, now = integration.created_by, integration.in_force, timezone.now()
+    assert approved is not None
+    draft, soon = revisions.start_draft(integration, by=by), now + timedelta(hours=1)
+    source = letters.source(integration, letters.broker(place, slug=word.lower()), by=by, place=f"{word}.dead")
+    secret = f"{word.lower()}-card-number"
+    letter = letters.letter(source, body=secret.encode(), error_class=f"{word}Error", facts={"card": secret})
+    job = letters.sent_again(letter, by=by, state="refused").item.job
+    thread = Thread.objects.create(revision=draft, opened_by=by, opened_at=now, updated_at=now)
+    comment = Comment.objects.create(thread=thread, by=by, at=now, text=word)
+    here = {"integration": integration, "environment": place}
+    contract, ops = approved.record.contracts[0], Person.objects.get(username="ops")
+    patch = {"contracts": {contract.name: {"circuit_breaker": {"forced": "open"}}}}
+    override = overrides.begin(integration, place, patch=patch, minutes=60, reason=word, by=ops)
+    scheduled = ScheduledRelease.objects.create(
+        **here, revision=approved, due_at=soon, reason=word, scheduled_by=by, scheduled_at=now
+    )
+    Alert.objects.create(**here, fingerprint=word, name=word, severity="critical", started_at=now, seen_at=now)
+    messaging = Revision.objects.filter(integration__slug=topics_of or slug).latest("id").record
+    return Side(
+        ANYWHERE
+        | dict.fromkeys(("source", "dead-letters/key"), source.pk)
+        | dict.fromkeys(("letter", "letters/key"), letter.pk)
+        | dict.fromkeys(("job", "redrives/key"), job.pk)
+        | dict.fromkeys(("topics/name", "topic"), messaging.topics[-1].name)
+        | dict.fromkeys(("type", "event"), messaging.events[-1].type)
+        | {
+            "slug": slug,
+            "systems/slug": system,
+            "teams/slug": team,
+            "environments/slug": "production",
+            "exports/name": "markdown",
+            "libraries/name": "resilience4j",
+            "problems/name": "not-found",
+            "code": "chain-retries",
+            "group": letter.group_id,
+            "brokers/key": source.broker_id,
+            "threads/key": thread.pk,
+            "proposals/key": comment.pk,
+            "overrides/key": override.pk,
+            "scheduled/key": scheduled.pk,
+            "release": integration.releases.filter(environment=place).earliest("number").number,
+            "digest": approved.content_hash,
+            "contract": contract.name,
+            "consumer": contract.consumer,
+            "provider": contract.provider,
+        }
+    )

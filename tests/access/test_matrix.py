@@ -1,0 +1,122 @@
+"""Every route, for every kind of user, with an own and a foreign integration.
+
+`matrix.txt` has the status of GET, as own/foreign where the route names something. A new route needs a row there.
+"""
+
+from pathlib import Path
+
+import pytest
+from django.test import Client
+
+from registry.models import Event, Person
+from registry.services.accounts import tokens
+from server.access import PERSONAL_ROUTES
+from tests.access import company
+
+pytestmark = pytest.mark.django_db
+HEAD, *ROWS = (line.split() for line in Path(__file__).with_name("matrix.txt").read_text().splitlines())
+MATRIX = {row[-1]: dict(zip(HEAD[:-1], row[:-1], strict=True)) for row in ROWS}
+QUERIES = (
+    *(
+        f"/search/?q={word}"
+        for word in ("orders", "ledger", "suplier", "pa", "greta", "finance", "service", "orders 1.0")
+    ),
+    "/api/v1/search?q=payments",
+    "/integrations/?q=orders",
+    "/integrations/?team=payments",
+    "/integrations/new/?copy=orders-to-stock",
+    "/landscape/?system=order-service",
+    "/landscape/?criticality=critical",
+    "/lists/integrations/export.json",
+    "/lists/integrations/labels/?act=owner&all=1",
+    "/systems/order-service/",
+    "/teams/checkout/",
+    "/integrations/orders-to-loyalty/edit/parties/",
+    "/integrations/orders-to-loyalty/edit/topics/",
+)
+
+
+def signed_in(person):
+    client = Client()
+    client.force_login(person)
+    return client
+
+
+def text_of(response):
+    return response.getvalue().decode(errors="replace").replace("<mark>", "").replace("</mark>", "")
+
+
+def foreign_names(url, text):
+    """Return the foreign names in a response, apart from those that it repeats from the request."""
+    return {name for name in company.FOREIGN.findall(text) if name not in url}
+
+
+def test_every_route_has_a_row():
+    assert sorted(MATRIX) == sorted(set(company.routes()))
+
+
+def test_the_matrix_never_gives_external_users_anything_foreign():
+    foreign = {row["external"].partition("/")[2] for row in MATRIX.values()}
+    assert foreign <= {"", "302", "401", "403", "404", "405"}
+    assert {row["external"] for row in MATRIX.values() if row["external"].startswith("200/")} == {"200/404"}
+
+
+@pytest.mark.parametrize("kind", ["anonymous", *company.KINDS])
+def test_each_kind_of_user_reads_what_the_matrix_says(kind):
+    person, own, foreign = company.set_up(kind)
+    client = Client() if kind == "anonymous" else signed_in(person)
+    statuses, texts = {}, {}
+    for route in company.routes():
+        responses = {url: client.get(url) for url in dict.fromkeys((own.url(route), foreign.url(route)))}
+        statuses[route] = "/".join(str(each.status_code) for each in responses.values())
+        texts |= {url: text_of(each) for url, each in responses.items()}
+
+    with_body = [url for url, text in texts.items() if company.FOREIGN_BODY in text]
+    assert bool(with_body) == (kind in ("operator", "auditor")), with_body
+    if kind == "external":
+        public = {own.url(route) for route, row in MATRIX.items() if row["anonymous"] == "200"}
+        named = {url: foreign_names(url, text) for url, text in texts.items() if url not in public}
+        assert {url: names for url, names in named.items() if names} == {}
+    assert statuses == {route: row[kind] for route, row in MATRIX.items()}
+
+
+def test_searches_filters_and_menus_name_nothing_foreign_even_after_an_employee_opened_them():
+    person, _, _ = company.set_up("external")
+    employee, external = signed_in(Person.objects.get(username="ann")), signed_in(person)
+    assert [url for url in QUERIES if not foreign_names(url, text_of(employee.get(url)))] == []
+    assert {url: names for url in QUERIES if (names := foreign_names(url, text_of(external.get(url))))} == {}
+
+
+def test_a_token_has_the_limits_of_its_user():
+    person, _, foreign = company.set_up("external")
+    client = Client(
+        headers={"Authorization": f"Bearer {tokens.issue_personal(name='ci', person=person, by=person)[1]}"}
+    )
+    for route, row in MATRIX.items():
+        if route.startswith("/api/v1/") and row["external"].startswith("200"):
+            response = client.get(url := foreign.url(route))
+            assert str(response.status_code) == row["external"][-3:], url
+            assert foreign_names(url, text_of(response)) == set(), url
+
+
+def writes(client, url):
+    """Return the statuses of all methods that write."""
+    if url.startswith("/api/"):
+        return {client.generic(each, url, "{}", "application/json").status_code for each in ("POST", "PUT", "DELETE")}
+    return {client.post(url).status_code}
+
+
+def test_an_external_user_with_every_role_writes_nothing_foreign():
+    person, own, foreign = company.set_up("external")
+    client, before = signed_in(person), Event.objects.count()
+    urls = [foreign.url(route) for route in MATRIX if foreign.url(route) != own.url(route)]
+    assert {url: other for url in urls if (other := writes(client, url) - {403, 404, 405})} == {}
+    assert Event.objects.count() == before
+
+
+def test_an_auditor_changes_nothing_even_with_other_roles():
+    person, own, _ = company.set_up("operator")
+    person.groups.add(*map(company.landscape.group_of, ("auditors", "lead-architects")))
+    client = signed_in(person)
+    urls = [own.url(route) for route in MATRIX if not route[1:].startswith(PERSONAL_ROUTES)]
+    assert [url for url in urls if client.post(url).status_code != 403] == []

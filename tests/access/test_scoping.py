@@ -1,0 +1,136 @@
+"""The limits of external users, at the level of queries."""
+
+from contextlib import contextmanager
+from dataclasses import asdict
+
+import pytest
+from django.db import connection, transaction
+from django.db.models import Count
+
+from registry import scoping
+from registry.models import Integration, Membership, Notice, Person, Revision
+from registry.record.findings import Finding, Other, Severity
+from registry.scoping import findings, tables
+from registry.services.authoring import integrations, labels
+from registry.services.review import threads
+from tests import landscape
+
+
+@pytest.fixture
+def erik(catalog, integration):
+    """An external architect in the consumer team."""
+    person = landscape.person("erik", "Erik Extern", group="architects")
+    person.is_external = True
+    person.save()
+    Membership.objects.create(person=person, team=catalog.teams["checkout"])
+    return person
+
+
+@pytest.fixture
+def foreign(integration, ann):
+    return integrations.create(name="Payroll", slug="payroll", by=ann)
+
+
+@contextmanager
+def request_of(person):
+    with scoping.Scope().applied():
+        scoping.admit(person)
+        yield
+
+
+def slugs():
+    return list(Integration.objects.values_list("slug", flat=True))
+
+
+def test_every_table_has_a_rule():
+    """Give a new table a foreign key that leads to an integration, or a line in registry/scoping/tables.py."""
+    ruled = tables.CONDITIONS | tables.QUERIES
+    assert [
+        each for each in tables.limited_models() if not (each._meta.db_table in ruled or tables.condition_of(each))
+    ] == []
+
+
+def test_an_external_user_without_a_team_sees_only_the_platform_team_and_environments(approved, erik):
+    erik.memberships.all().delete()
+    with request_of(erik):
+        filled = {each.__name__ for each in tables.limited_models() if each._default_manager.first()}
+    assert filled == {"Team", "Membership", "SearchEntry", "SearchWord"}
+
+
+def test_joins_totals_and_handwritten_sql_are_limited(erik, foreign, ann):
+    with request_of(erik), connection.cursor() as cursor:
+        assert slugs() == ["orders-to-payments"]
+        assert Revision.objects.count() == 1
+        assert [each.n for each in Integration.objects.annotate(n=Count("revisions"))] == [1]
+        assert not Person.objects.filter(pk__in=Revision.objects.filter(integration=foreign).values("created_by"))
+        cursor.execute("WITH RECURSIVE every AS (SELECT slug FROM registry_integration) SELECT * FROM every")
+        assert cursor.fetchall() == [("orders-to-payments",)]
+    assert slugs() == ["orders-to-payments", "payroll"]
+
+
+def test_a_transaction_sees_all_rows_from_its_first_lock_to_its_end(erik, foreign, integration):
+    with request_of(erik):
+        with transaction.atomic():
+            assert "payroll" not in slugs()
+            Integration.objects.select_for_update().get(pk=integration.pk)
+            assert "payroll" in slugs()
+        with transaction.atomic():
+            assert "payroll" not in slugs()
+        Person.objects.filter(pk=erik.pk).update(wants_mail=False)
+        assert "payroll" not in slugs()
+
+
+def test_an_auditor_from_another_company_sees_everything(erik, foreign):
+    erik.groups.add(landscape.group_of("auditors"))
+    with request_of(erik):
+        assert "payroll" in slugs()
+
+
+def test_an_external_architect_sees_what_they_create(erik, foreign):
+    with request_of(erik):
+        integrations.create(name="Mine", slug="mine", by=erik)
+        assert slugs() == ["mine", "orders-to-payments"]
+
+
+def test_a_bulk_change_neither_changes_nor_names_foreign_integrations(erik, foreign, integration):
+    with request_of(erik):
+        outcome = labels.set_owner([foreign.pk, integration.pk], erik, by=erik)
+        assert (outcome.changed, outcome.refused, slugs()) == (1, [], ["orders-to-payments"])
+
+
+def test_findings_keep_their_place_and_lose_the_details_of_foreign_integrations(erik, foreign):
+    own, other = (
+        Finding("chain-retries", Severity.WARNING, "contracts", slug, slug, (Other(slug, "0.1", "draft", ""),))
+        for slug in ("orders-to-payments", "payroll")
+    )
+    stored = {"message": "payroll", "mend": "payroll", "others": [asdict(other.others[0])]}
+    assert scoping.redacted([own, other]) == [own, other]
+    with request_of(erik):
+        hidden = Finding("chain-retries", Severity.WARNING, "contracts", findings.MESSAGE, findings.FIX)
+        assert scoping.redacted([own, other]) == [own, hidden]
+        assert scoping.redacted_stored([stored]) == [{"message": findings.MESSAGE, "mend": findings.FIX, "others": []}]
+
+
+def test_cached_results_are_kept_apart(erik, ann):
+    with request_of(ann):
+        shared = scoping.cache_key("map")
+    with request_of(erik):
+        assert scoping.cache_key("map") != shared == "map"
+
+
+def test_an_external_lead_gives_the_last_signature(review, sign, cora, client):
+    sign(review, "author", "provider_lead", "platform", "approver")
+    Person.objects.filter(pk=cora.pk).update(is_external=True)
+    client.force_login(cora)
+    assert client.get("/integrations/orders-to-payments/review/").status_code == 200
+    form = {"password": "cora", "review": review.pk, "seen": review.content_hash}
+    assert client.post("/integrations/orders-to-payments/review/sign/consumer_lead/", form).status_code == 302
+    assert Integration.objects.get().releases.count() == 3
+
+
+def test_after_leaving_the_team_an_external_user_gets_no_notices(review, erik, ann):
+    thread = threads.open_thread(review.revision, path="", text="Why?", by=erik)
+    threads.reply(thread, text="Because.", by=ann)
+    erik.memberships.all().delete()
+    threads.reply(thread, text="And another thing.", by=ann)
+    assert [each.text.splitlines()[-1] for each in Notice.objects.filter(person=erik)] == ["Because."]

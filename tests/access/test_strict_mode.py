@@ -1,0 +1,80 @@
+"""What strict mode changes for employees, and the page that switches it."""
+
+import pytest
+
+from registry import permissions
+from registry.dead_letters import actions
+from registry.errors import NotAllowed
+from registry.models import Event, Membership, RedriveJob
+from registry.services.accounts import access
+from registry.services.authoring import integrations, labels, revisions
+from tests import landscape, letters
+
+
+@pytest.fixture
+def ben(approved):
+    """An architect without a team."""
+    return landscape.person("ben", "Ben Brown", group="architects")
+
+
+@pytest.fixture
+def letter(approved, catalog, ada):
+    return letters.letter(letters.source(approved, letters.broker(catalog.environments["production"]), by=ada))
+
+
+def test_an_architect_edits_the_records_of_their_own_teams(approved, ben, catalog):
+    with pytest.raises(NotAllowed):
+        revisions.start_draft(approved, by=ben)
+    assert labels.set_owner([approved.pk], ben, by=ben).refused == [(approved, labels.FOREIGN)]
+    Membership.objects.create(person=ben, team=catalog.teams["payments"])
+    assert revisions.start_draft(approved, by=ben).version == "1.1"
+
+
+def test_an_architect_edits_what_they_own_or_have_just_created(approved, ben, ann):
+    assert permissions.may_edit(ben, integrations.create(name="New", slug="fresh", by=ben))
+    labels.set_owner([approved.pk], ben, by=ann)
+    assert permissions.may_edit(ben, approved)
+
+
+def test_messages_are_for_the_teams_and_people_on_call(letter, mia, paul, oncall, ada, ann, zoe, mallory):
+    everyone = (mia, paul, oncall, ada, ann, zoe, mallory)
+    assert [each for each in everyone if permissions.may_read_messages(each, letter.source_id)] == [mia, paul, oncall]
+    for read in (actions.shown, actions.raw):
+        with pytest.raises(NotAllowed):
+            read(letter, by=mallory)
+
+
+def test_an_approver_reads_messages_while_a_redrive_waits_for_approval(letter, oncall, zoe):
+    letters.sent_again(letter, by=oncall)
+    assert not permissions.may_read_messages(zoe, letter.source_id)
+    RedriveJob.objects.update(state="awaiting_approval", needs_second=True)
+    assert permissions.may_read_messages(zoe, letter.source_id)
+
+
+def test_a_raw_download_leaves_an_event(letter, mia, client):
+    client.force_login(mia)
+    assert client.get(f"/dead-letters/letters/{letter.pk}/raw/").content == b'{"order": 1}'
+    event = Event.objects.get(kind="letter.downloaded")
+    assert (event.actor, event.details["letter"], event.details["size"]) == (mia, letter.pk, 12)
+
+
+def test_without_strict_mode_only_external_users_are_limited(approved, letter, ben, ada):
+    access.set_mode(is_strict=False, by=ada)
+    assert permissions.may_edit(ben, approved) and permissions.may_read_messages(ben, letter.source_id)
+    ben.is_external = True
+    assert not permissions.may_edit(ben, approved) and not permissions.may_read_messages(ben, letter.source_id)
+
+
+def test_an_administrator_switches_the_mode(ben, ada, client, django_assert_num_queries):
+    client.force_login(ada)
+    with django_assert_num_queries(7):
+        page = client.get("/access/")
+    assert 'data-mode="strict"' in page.text
+    assert list(page.context["without_team"]) == [ben]
+    assert client.post("/access/", {"mode": "?"}).status_code == 400
+    for _ in range(2):
+        assert 'data-mode="open"' in client.post("/access/", {"mode": "open"}, follow=True).text
+    assert Event.objects.get(kind="access.changed").details == {"before": {"mode": "strict"}, "after": {"mode": "open"}}
+    client.force_login(ben)
+    assert client.post("/access/", {"mode": "strict"}).status_code == 403
+    assert not access.is_strict()

@@ -1,0 +1,101 @@
+"""Scopes, rotation and rate limits of tokens."""
+
+from datetime import timedelta
+
+import pytest
+from django.test import Client
+from django.utils import timezone
+
+from registry.errors import Conflict, NotAllowed
+from registry.models import Event, Token
+from registry.services.accounts import tokens
+from tests import landscape, states
+
+LIST, SETTINGS = "/api/v1/integrations", "/api/v1/settings/orders-to-payments"
+DAY = timedelta(days=1)
+
+
+def bearing(plain):
+    return Client(headers={"Authorization": f"Bearer {plain}"})
+
+
+def personal(person, **more):
+    return tokens.issue_personal(name="ci", person=person, by=person, **more)
+
+
+def read_and_write(plain):
+    client = bearing(plain)
+    return client.get(LIST).status_code, client.post(LIST, {"name": "A", "slug": "a"}, "application/json").status_code
+
+
+@pytest.fixture
+def service(approved, catalog, ada):
+    place = {"system": catalog.systems["order-service"], "environment": catalog.environments["production"]}
+    return tokens.issue_service(name="orders", **place, by=ada)
+
+
+@pytest.mark.parametrize(("ticked", "statuses"), [({"personal-is_read_only": "on"}, (200, 403)), ({}, (200, 201))])
+def test_a_token_writes_unless_it_is_read_only(ann, client, ticked, statuses):
+    client.force_login(ann)
+    issued = client.post("/account/tokens/", {"personal-name": "ci", "personal-days": 30, **ticked})
+    assert read_and_write(issued.context["plain"]) == statuses
+
+
+def test_the_token_of_an_auditor_only_reads(ann):
+    ann.groups.add(landscape.group_of("auditors"))
+    assert read_and_write(personal(ann)[1]) == (200, 403)
+
+
+def test_both_tokens_work_during_the_overlap(service, ada, client):
+    old, plain = service
+    client.force_login(ada)
+    assert client.post(f"/account/tokens/{old.pk}/rotate/", {"hours": "-1"}).status_code == 400
+    shown = client.post(f"/account/tokens/{old.pk}/rotate/", {"hours": "24"}).context
+    assert [bearing(each).get(SETTINGS).status_code for each in (plain, shown["plain"])] == [200, 200]
+    old.refresh_from_db()
+    assert (old.expires_at - old.rotated_at, shown["issued"].expires_at) == (DAY, None)
+    assert Event.objects.get(kind="token.rotated").details["replaced_by"] == shown["issued"].prefix
+    with pytest.raises(Conflict):
+        tokens.rotate(old, overlap=DAY, by=ada)
+
+
+def test_without_overlap_the_old_token_ends_at_once_and_the_new_one_has_its_scope(ann):
+    old, plain = personal(ann, is_read_only=True)
+    _, new = tokens.rotate(old, overlap=timedelta(), by=ann)
+    assert (read_and_write(plain), read_and_write(new)) == ((401, 401), (200, 403))
+
+
+def test_rotation_keeps_the_lifetime_and_never_extends_the_old_token(ann):
+    ends_at = timezone.now() + DAY
+    old, _ = personal(ann, expires_at=ends_at)
+    Token.objects.update(created_at=ends_at - 30 * DAY)
+    new, _ = tokens.rotate(old, overlap=7 * DAY, by=ann)
+    old.refresh_from_db()
+    assert (old.expires_at, new.expires_at) == (ends_at, old.rotated_at + 30 * DAY)
+
+
+def test_an_administrator_cannot_obtain_a_personal_token_by_rotating_it(ann, ada):
+    old, _ = personal(ann)
+    with pytest.raises(NotAllowed):
+        tokens.rotate(old, overlap=DAY, by=ada)
+    assert Token.objects.get().can_be_rotated
+
+
+def test_each_personal_token_has_a_rate_limit_and_services_have_none(ann, service, settings):
+    states.forget_caches()
+    settings.API_REQUESTS_PER_MINUTE = 2
+    busy = bearing(personal(ann)[1])
+    *allowed, refused = (busy.get(LIST) for _ in range(3))
+    assert [each.status_code for each in allowed] == [200, 200]
+    assert (refused.status_code, refused.json()["type"]) == (429, "/api/problems/too-many")
+    assert 1 <= int(refused["Retry-After"]) <= 61
+    assert bearing(personal(ann)[1]).get(LIST).status_code == 200
+    reports = [bearing(service[1]).post("/api/v1/instances", {}, "application/json") for _ in range(3)]
+    assert {each.status_code for each in reports} == {422}
+
+
+def test_without_the_cache_nothing_is_limited(ann, settings, tmp_path):
+    settings.API_REQUESTS_PER_MINUTE = 1
+    settings.CACHES = {"default": settings.CACHES["default"] | {"LOCATION": f"unix://{tmp_path}/none.sock"}}
+    client = bearing(personal(ann)[1])
+    assert [client.get(LIST).status_code for _ in range(2)] == [200, 200]
