@@ -2,8 +2,9 @@
 
 import json
 import re
+from html import escape
 
-from django.utils.html import conditional_escape, format_html
+from django.utils.html import conditional_escape
 from django.utils.safestring import SafeString, mark_safe
 
 MAX_COLOURED_LENGTH = 40_000
@@ -26,10 +27,10 @@ def coloured(text: str, language: str) -> SafeString:
         return conditional_escape(text)
     pieces, end = [], 0
     for match in _TOKENS.finditer(text):
-        pieces.append(conditional_escape(text[end : match.start()]))
-        pieces.append(format_html('<span class="{}">{}</span>', match.lastgroup, match[0]))
+        pieces.append(escape(text[end : match.start()]))
+        pieces.append(f'<span class="{match.lastgroup}">{escape(match[0])}</span>')
         end = match.end()
-    pieces.append(conditional_escape(text[end:]))
+    pieces.append(escape(text[end:]))
     return mark_safe("".join(pieces))  # noqa: S308 - every piece was escaped
 
 

@@ -1,5 +1,7 @@
 """Small icons next to words. They have the color of the text; the word has the meaning."""
 
+import functools
+
 from django.utils.html import format_html, format_html_join
 from django.utils.safestring import SafeString, mark_safe
 
@@ -30,6 +32,7 @@ _SHAPES = {
 _LEVELS = ("low", "medium", "high", "critical")
 
 
+@functools.cache
 def icon(name: str) -> SafeString:
     """Return the icon called `name`. Icons are hidden from screen readers."""
     shape = mark_safe(_SHAPES[name])  # noqa: S308 - our own constant
@@ -40,6 +43,7 @@ def icon(name: str) -> SafeString:
     )
 
 
+@functools.lru_cache
 def bars(level: str) -> SafeString:
     """Draw four bars, of which the level determines how many are filled."""
     full = _LEVELS.index(level) + 1 if level in _LEVELS else 0

@@ -121,7 +121,9 @@ CACHES = {
         "LOCATION": REDIS.client,
         "KEY_PREFIX": "registry",
         "OPTIONS": {"socket_connect_timeout": 2, "socket_timeout": 2},
-    }
+    },
+    # In each process, so that an upgrade never shows what older templates have rendered.
+    "template_fragments": {"BACKEND": "django.core.cache.backends.locmem.LocMemCache", "OPTIONS": {"MAX_ENTRIES": 50}},
 }
 
 # --- people ------------------------------------------------------------------------------------------------------

@@ -86,6 +86,16 @@ def fill(count: int, say: Say) -> None:
         cursor.execute("VACUUM ANALYZE")
 
 
+def add_large() -> None:
+    """Add the integration with 42 contracts, unless it exists."""
+    if Integration.objects.filter(slug=records.LARGE).exists():
+        return
+    people, systems = list(Person.objects.order_by("pk")), {each.slug: each for each in System.objects.all()}
+    place = Place(people, systems, Team.objects.count(), list(Environment.objects.all()), list(Tag.objects.all()))
+    # A multiple of twenty has one version, which is in force.
+    write(place, [(Integration.objects.latest("pk").pk // 20 + 1) * 20], records.large)
+
+
 def _fill_all(place: Place, count: int, say: Say) -> set[str]:
     """Write all batches. Return the words in them."""
     known: set[str] = set()
@@ -100,11 +110,11 @@ def _fill_all(place: Place, count: int, say: Say) -> set[str]:
     return known
 
 
-def write(place: Place, numbers: Iterable[int]) -> set[str]:
+def write(place: Place, numbers: Iterable[int], make: Callable[..., records.Design] = records.design) -> set[str]:
     """Write the integrations with these numbers. Return the words in them."""
     rows: dict[type[Model], list[Any]] = {}
     for number in numbers:
-        for row in _integration(number, place):
+        for row in _integration(make(number, systems=len(place.systems), teams=place.teams), place):
             rows.setdefault(type(row), []).append(row)
     # Integrations and revisions refer to each other, which is checked at the end of the transaction.
     with transaction.atomic():
@@ -162,9 +172,9 @@ def make_place(count: int) -> Place:
     return Place(people, {each.slug: each for each in named}, teams, places, tags)
 
 
-def _integration(number: int, place: Place) -> Iterator[Model]:
+def _integration(design: records.Design, place: Place) -> Iterator[Model]:
     """Yield the rows of one integration, each after the rows it refers to."""
-    design = records.design(number, systems=len(place.systems), teams=place.teams)
+    number = design.number
     turn, at = number % 20, BEGAN + timedelta(minutes=number)
     author = place.people[0 if number < OF_ANN else 1 + number % (PEOPLE - 1)]
     integration = Integration(

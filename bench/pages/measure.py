@@ -1,16 +1,17 @@
-"""Opens each page in registries of each size in turn, and measures queries and time."""
+"""Opens each page in registries of each size in turn, and measures queries and processor time."""
 
 import statistics
-import time
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass, field
 from typing import Any
 
+from django.core.cache import caches
 from django.db import connections
 from django.db.backends.base.base import BaseDatabaseWrapper
-from django.test import Client
+from django.test import Client, override_settings
 
+from bench.pages import bare, processor_time
 from bench.pages.visits import Visit
 from registry.models import Person
 
@@ -36,6 +37,7 @@ class Cost:
 Costs = dict[str, dict[int, Cost]]
 
 
+@override_settings(ROOT_URLCONF=bare.__name__)
 def measure(visits: list[Visit], databases: Databases, *, rounds: int, say: Callable[[str], None]) -> Costs:
     """Open each page once per round at every size, so that other load on the machine affects all sizes alike."""
     costs: Costs = {}
@@ -66,13 +68,16 @@ def _opener(visit: Visit, database: BaseDatabaseWrapper) -> Callable[[], tuple[f
         client = Client()
         client.force_login(Person.objects.get(username=visit.user))
         address = visit.address()
+    clock = processor_time.clock(database)
     headers = {"HX-Request": "true", "HX-Target": visit.part} if visit.part else {}
 
     def open_page() -> tuple[float, int, int]:
+        if not visit.is_cached:
+            caches["template_fragments"].clear()
         with connected(database), counted(database) as count:
-            begun = time.perf_counter()
+            begun = clock()
             answer = client.get(address, headers=headers)
-            milliseconds = (time.perf_counter() - begun) * 1_000
+            milliseconds = (clock() - begun) * 1_000
         if answer.status_code != 200:
             raise RuntimeError(f"{address} answered {answer.status_code}")
         return milliseconds, count(), len(answer.content)

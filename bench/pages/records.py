@@ -18,6 +18,7 @@ every size.
 """
 MARKER = "quetzal"
 """A word that occurs in exactly three integrations, in registries of every size."""
+LARGE = "many-contracts"
 MARKED = (3, 77, 501)
 _NOUNS = """
 account address basket batch booking branch budget calendar card carrier case catalogue charge claim contract coupon
@@ -93,6 +94,15 @@ def design(number: int, *, systems: int, teams: int) -> Design:
     body = (_whole if is_whole else _small)(chance, one, parties, number)
     document = body | {"overview": body.get("overview", {}) | overview, "parties": parties}
     return Design(number, f"{one.capitalize()} to {other} {number}", f"{one}-to-{other}-{number}", document, is_whole)
+
+
+def large(number: int, *, systems: int, teams: int) -> Design:
+    """Return an integration with 42 contracts, each as complete as the first one of the demo."""
+    made = design(number, systems=systems, teams=teams)
+    story = next(each for each in files.stories() if each.slug == "orders-to-payments")
+    sides = {party["role"]: party["system"] for party in made.document["parties"]}
+    contracts = [story.steps[-1].document["contracts"][0] | sides | {"name": f"{noun}-api"} for noun in NOUNS[:42]]
+    return Design(number, "Many contracts", LARGE, made.document | {"contracts": contracts}, is_whole=True)
 
 
 def amended(document: dict[str, Any]) -> dict[str, Any]:

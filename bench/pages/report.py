@@ -43,10 +43,11 @@ def lines(costs: Costs) -> list[Line]:
 
 
 def table(found: list[Line]) -> Iterator[str]:
-    """Yield the lines of a Markdown table that is also readable in a terminal."""
+    """Yield the lines of a Markdown table that is also readable in a terminal. The first line is the yardstick."""
     sizes = list(found[0].medians_ms)
     steps = list(itertools.pairwise(sizes))
     heads = ["page", "queries", *(f"{size:,}" for size in sizes), *(f"×{later // earlier}" for earlier, later in steps)]
+    heads.append("× bare")
     width = max(len(each.name) for each in found)
     yield f"| {heads[0]:{width}} | {heads[1]:>9} | {' | '.join(f'{each:>8}' for each in heads[2:])} |"
     yield f"|{'-' * (width + 2)}|{'-' * 10}:|{'|'.join('-' * 9 + ':' for _ in heads[2:])}|"
@@ -54,4 +55,5 @@ def table(found: list[Line]) -> Iterator[str]:
         queries = " → ".join(dict.fromkeys("/".join(map(str, counts)) for counts in each.queries.values()))
         times = [f"{each.medians_ms[size]:8.1f}" for size in sizes]
         ratios = [f"{each.medians_ms[later] / each.medians_ms[earlier]:8.2f}" for earlier, later in steps]
+        ratios.append(f"{each.medians_ms[sizes[-1]] / found[0].medians_ms[sizes[-1]]:8.1f}")
         yield f"| {each.name:{width}} | {queries:>9} | {' | '.join(times + ratios)} |"

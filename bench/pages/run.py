@@ -83,6 +83,7 @@ def _filled(size: int, database: BaseDatabaseWrapper) -> str:
             begun = time.monotonic()
             load.fill(size, say)
             _note(f"filled in {time.monotonic() - begun:.0f} s")
+        load.add_large()
         with connection.cursor() as cursor:
             cursor.execute(SIZES)
             on_disk, entries, note = cursor.fetchone()
@@ -101,8 +102,9 @@ def _written(lines: list[str], told: list[str], where: str, rounds: int) -> list
         "## Pages",
         "",
         f"`python -m bench.pages --write` on {datetime.now(UTC):%d %B %Y}: {machine.describe()}; {where}.{_busy()}",
-        "Django's test client in one process, so times are those of the server alone; each page once at every size in",
-        f"turns, the first of {rounds} rounds left out, medians in milliseconds. The last columns are ratios.",
+        "Processor time of Django and its PostgreSQL backend together (elapsed time if PostgreSQL runs elsewhere).",
+        f"Django's test client opens each page at every size in turns; medians of {rounds - 1} rounds after a first,",
+        "in milliseconds. The ratios are between sizes, and to a bare Django view with one query at the largest size.",
         f"One in {records.ONE_IN} has a whole document, the others one contract. Of twenty, eighteen are in",
         "force, two of those with a draft, one is in review, one is a first draft.",
         "",

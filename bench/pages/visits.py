@@ -6,7 +6,7 @@ from dataclasses import dataclass
 from django.urls import reverse
 from django.utils.http import urlencode
 
-from bench.pages import records
+from bench.pages import bare, records
 from registry.models import IndexedEvent, IndexedTopic, Integration, Revision, keyset
 
 FAR_PAGE = 400
@@ -26,11 +26,14 @@ class Visit:
     user: str = "ann"
     part: str = ""
     """The ID of the element that htmx would replace with the response. Empty for a full page."""
+    is_cached: bool = False
+    """Whether the page may reuse what was rendered in earlier rounds."""
 
 
 def all_visits() -> list[Visit]:
     whole = _slug(WHOLE)
     return [
+        Visit(bare.NAME, lambda: bare.ADDRESS),
         Visit("inbox, an architect's", _at("home")),
         Visit("inbox, a lead's", _at("home"), user="cora"),
         Visit("list", _at("integrations")),
@@ -59,6 +62,8 @@ def all_visits() -> list[Visit]:
         Visit("board, what wants a look", _at("board", show="look")),
         Visit("releases", _at("releases", whole)),
         Visit("document", _at("integration", whole)),
+        Visit("document, 42 contracts", _at("integration", records.LARGE)),
+        Visit("document, 42 contracts, again", _at("integration", records.LARGE), is_cached=True),
         Visit("history", _at("history", whole)),
         Visit("difference", _difference),
         Visit("review, open", _at("review", _slug(IN_REVIEW))),

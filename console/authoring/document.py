@@ -15,6 +15,7 @@ from registry.exporters.paper import paper_rules
 from registry.exporters.saga import saga_svg
 from registry.exporters.topology import topology_svg
 from registry.models import Review, Revision, Role, SignOff, Version
+from registry.record import DesignRecord
 from registry.services.authoring import revisions
 from registry.services.monitoring import scenario_results
 
@@ -36,8 +37,9 @@ def document(request: HttpRequest, slug: str) -> HttpResponse:
         "revision": version.revision,
         "record": record,
         "outline": outline.of(record, findings),
+        "contracts_kept_seconds": _contracts_kept_seconds(record),
         "findings": findings,
-        "past": integration.revisions.select_related("created_by").order_by("number"),
+        "past": integration.revisions.select_related("created_by").defer("document").order_by("number"),
         # Both diagrams come from the project's own exporters, which escape their text.
         "topology": mark_safe(topology),  # noqa: S308
         "topology_fits": _width(topology) <= MAX_SHRUNK_WIDTH,
@@ -68,6 +70,11 @@ def start_draft(request: HttpRequest, slug: str) -> HttpResponse:
     return redirect("edit", slug, "overview")
 
 
+def _contracts_kept_seconds(record: DesignRecord) -> int | None:
+    """Return how long the rendered contracts stay valid. Only file names and schedules depend on the time."""
+    return 0 if any(each.definition.file_pattern or each.definition.schedule for each in record.contracts) else None
+
+
 def _width(svg: str) -> float:
     found = re.search(r'<svg[^>]* width="([\d.]+)', svg)
     return float(found[1]) if found else 0
@@ -77,7 +84,7 @@ def _sign_offs(version: Version) -> list[tuple[str, list[SignOff]]]:
     """Return the five roles with their signatures, including voided ones, from the version's round or else the newest
     round.
     """
-    rounds = Review.objects.filter(revision=version.revision).prefetch_related("sign_offs")
+    rounds = Review.objects.filter(revision=version.revision).defer("document").prefetch_related("sign_offs")
     review = version.review or rounds.order_by("-round").first()
     signed = list(review.sign_offs.all()) if review else []
     return [(role.label, [each for each in signed if each.role == role]) for role in Role]

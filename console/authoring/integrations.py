@@ -16,6 +16,12 @@ from registry.record import labels
 from registry.record.overview import Criticality, IntegrationType
 
 COUNTED_UP_TO = 1_000
+SHOWN = (
+    *("slug", "name", "project", "type", "criticality", "state", "created_at", "updated_at"),
+    *("errors", "warnings", "findings_rank", "current__major", "current__minor", "current__state"),
+    *("owner__first_name", "owner__last_name", "owner__username"),
+)
+"""The fields that the columns show or sort by."""
 
 
 def integrations(request: HttpRequest) -> HttpResponse:
@@ -24,7 +30,8 @@ def integrations(request: HttpRequest) -> HttpResponse:
 
     def found(asked: ListQuery) -> dict[str, Any]:
         rows = Integration.objects.listing(**asked.for_reader(by))
-        shown = rows.with_tags().with_override().prefetch_related("current__indexed_parties")
+        shown = rows.select_related(None).select_related("current", "owner").defer(None).only(*SHOWN)
+        shown = shown.with_tags().with_override().with_party_systems()
         return {
             "page": keyset(shown, order=asked.field, cursor=asked.cursor),
             "count": rows.order_by()[: COUNTED_UP_TO + 1].count(),

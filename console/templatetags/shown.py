@@ -1,5 +1,6 @@
 """Template tags and filters that format states, times, durations and code."""
 
+import functools
 import re
 from collections.abc import Iterable, Mapping
 from datetime import datetime, timedelta
@@ -93,6 +94,7 @@ _UNITS = ((86_400, "day"), (3_600, "hour"), (60, "minute"), (1, "second"))
 
 
 @register.simple_tag
+@functools.lru_cache(typed=True)
 def state_badge(state: str, word: str = "") -> SafeString:
     """Show a state with a shape, a word and a color."""
     colour, shape = _STATES.get(state, ("", "outline"))
@@ -109,6 +111,7 @@ def standing_badge(state: str, count: int) -> SafeString:
 
 
 @register.simple_tag
+@functools.lru_cache(typed=True)
 def level(value: str | None) -> SafeString:
     """Show a criticality or severity as bars and a word."""
     if not value:
@@ -167,12 +170,7 @@ def ago(moment: datetime | None) -> str | SafeString:
     if moment is None:
         return "never"
     exact = moment.astimezone(timezone.get_current_timezone())
-    return format_html(
-        '<time datetime="{}" title="{}">{}</time>',
-        exact.isoformat(timespec="seconds"),
-        exact.strftime("%d %b %Y, %H:%M:%S %Z"),
-        _relative(timezone.now() - moment, exact),
-    )
+    return _time(exact, _relative(timezone.now() - moment, exact))
 
 
 @register.filter
@@ -228,12 +226,13 @@ def day(moment: datetime | None) -> str | SafeString:
     if moment is None:
         return ""
     exact = moment.astimezone(timezone.get_current_timezone())
-    return format_html(
-        '<time datetime="{}" title="{}">{}</time>',
-        exact.isoformat(timespec="seconds"),
-        exact.strftime("%d %b %Y, %H:%M:%S %Z"),
-        exact.strftime("%d %b %Y").lstrip("0"),
-    )
+    return _time(exact, exact.strftime("%d %b %Y").lstrip("0"))
+
+
+def _time(exact: datetime, words: str) -> SafeString:
+    """Nothing here comes from users, so nothing is escaped."""
+    stamp = exact.isoformat(timespec="seconds")
+    return SafeString(f'<time datetime="{stamp}" title="{exact:%d %b %Y, %H:%M:%S %Z}">{words}</time>')
 
 
 def _relative(age: timedelta, moment: datetime) -> str:

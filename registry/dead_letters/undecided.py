@@ -21,6 +21,8 @@ def longest(by: Person, *, limit: int) -> list[Any]:
     last = DeadLetterSource.objects.filter(open_since__isnull=False).order_by("open_since", "pk")
     # Evaluated separately: in a join, PostgreSQL might read all sources before it applies the limit.
     keys = list(last.values_list("pk", flat=True)[:MAX_LOOKED_AT])
+    if not keys:
+        return []
     teams = Membership.objects.filter(person=by).values("team__slug")
     parties = IndexedParty.objects.filter(revision=OuterRef("integration__in_force"), team_slug__in=teams)
     found = DeadLetterSource.objects.select_related("integration", "broker__environment").filter(pk__in=keys)

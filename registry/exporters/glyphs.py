@@ -1,5 +1,6 @@
 """Estimates the width of text without a font, which is sufficient to lay out diagrams on the server."""
 
+import functools
 from dataclasses import dataclass
 from xml.sax.saxutils import escape
 
@@ -12,6 +13,7 @@ _OTHER = 1_050
 _BOLD = 1.12
 
 
+@functools.lru_cache(maxsize=4_096)
 def width(text: str, size: float, *, bold: bool = False) -> float:
     """Return the width of one line of `text` in pixels at font size `size`."""
     thousandths = sum(_WIDTHS.get(each, _OTHER_LATIN if each < "\u2000" else _OTHER) for each in text)

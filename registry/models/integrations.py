@@ -9,7 +9,7 @@ from django.contrib.postgres.fields import ArrayField
 from django.contrib.postgres.indexes import GinIndex
 from django.db import models
 from django.db.models import Count, Exists, OuterRef, Q, Subquery, Value
-from django.db.models.functions import Coalesce, Concat, JSONObject
+from django.db.models.functions import Coalesce, Concat, JSONArray, JSONObject
 from django.utils import timezone
 
 from .checks import SLUG, both_or_neither
@@ -113,6 +113,11 @@ class IntegrationQuerySet(models.QuerySet["Integration"]):
             providers=named("system_slug", role="provider"),
             teams=named("team_slug"),
         )
+
+    def with_party_systems(self) -> Self:
+        """Add `party_systems`, the role and system of each party of the newest version, in the record's order."""
+        parties = rows("IndexedParty").filter(revision=OuterRef("current")).exclude(system_slug="").order_by("pk")
+        return self.annotate(party_systems=ArraySubquery(parties.values(pair=JSONArray("role", "system_slug"))))
 
     def tagged(self, slug: str) -> Self:
         return self.filter(Exists(rows("Tagging").filter(integration=OuterRef("pk"), tag__slug=slug)))

@@ -8,7 +8,7 @@ from dataclasses import dataclass
 from typing import Any
 
 from django.db import models
-from django.db.models import Case, CharField, Count, Exists, F, IntegerField, OuterRef, Q, Subquery, Value, When
+from django.db.models import Case, CharField, Exists, F, IntegerField, OuterRef, Q, Value, When
 from django.db.models.fields.json import KeyTextTransform, KeyTransform
 from django.db.models.functions import Cast, Coalesce
 from django.db.models.lookups import GreaterThan
@@ -89,7 +89,7 @@ class ReviewQuerySet(models.QuerySet["Review"]):
             if may is not None:
                 offers.append(When(self._lacks(role) & ~Q(submitted_by=person) & may, then=Value(role.value)))
         return (
-            self.open()
+            self._open_to(names)
             .exclude(_has_signed(person.pk))
             .annotate(role=Case(*offers, default=Value(""), output_field=CharField()))
             .exclude(role="")
@@ -97,6 +97,16 @@ class ReviewQuerySet(models.QuerySet["Review"]):
             .defer("document", "revision__document")
             .order_by("submitted_at", "id")
         )
+
+    def _open_to(self, names: list["_Name"]) -> "ReviewQuerySet":
+        """Select the open reviews that can concern these identities, so that the roles are only checked for those."""
+        if any(name.is_on_platform or name.approves for name in names):
+            return self.open()
+        submitted = self.open().filter(submitted_by=names[0].person)
+        if not (teams := sorted({slug for name in names for slug in name.leads})):
+            return submitted
+        of_teams = IndexedParty.objects.filter(team_slug__in=teams).order_by().values("revision")
+        return self.open().filter(revision__in=of_teams.union(submitted.order_by().values("revision")))
 
     def approved_lately(self) -> "ReviewQuerySet":
         """Select approved reviews, the latest first."""
@@ -118,10 +128,18 @@ class ReviewQuerySet(models.QuerySet["Review"]):
     @staticmethod
     def _lacks(role: Role) -> Q:
         """Return the condition that signatures are missing in this role."""
-        given = SignOff.objects.filter(review=OuterRef("pk"), role=role, voided_at__isnull=True)
-        counted = given.order_by().values("review").annotate(count=Count("id")).values("count")
         wanted = Cast(KeyTextTransform(role.value, KeyTransform("minimums", "requirement")), IntegerField())
-        return Q(GreaterThan(Coalesce(wanted, 0), Coalesce(Subquery(counted), 0)))
+        return Q(GreaterThan(Coalesce(wanted, 0), _Signatures("pk", role=role.value)))
+
+
+class _Signatures(models.Func):
+    """The number of a review's valid signatures in a role. Django takes milliseconds to build this as a subquery."""
+
+    template = (
+        '(SELECT count(*) FROM "registry_signoff" given'
+        " WHERE given.review_id = %(expressions)s AND given.role = '%(role)s' AND given.voided_at IS NULL)"
+    )
+    output_field = IntegerField()
 
 
 @dataclass(frozen=True, slots=True)

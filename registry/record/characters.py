@@ -19,6 +19,7 @@ _JOINED = (
 _VARIED = "#*0-9\u00a9-\ufdff\ufe10-\ufefe\uff00-\U000e00ff"
 """Characters that a variation selector may follow: emoji, keycaps and symbols with several forms, but no Latin letters.
 """
+_ASCII = bytes(range(128))
 _ANY = re.compile(f"[{_HIDDEN}\u200c\u200d\ufe00-\ufe0f\U000e0100-\U000e01ef]")
 """A first check that is six times faster, and is sufficient for nearly all texts."""
 _FOUND = re.compile(f"[{_HIDDEN}]|(?<![{_JOINED}])[\u200c\u200d]|(?<![{_VARIED}])[\ufe00-\ufe0f\U000e0100-\U000e01ef]")
@@ -26,7 +27,11 @@ _FOUND = re.compile(f"[{_HIDDEN}]|(?<![{_JOINED}])[\u200c\u200d]|(?<![{_VARIED}]
 
 def is_plain(text: str) -> bool:
     """Whether a text contains none of the characters that could be hidden."""
-    return text.isascii() or _ANY.search(text) is None
+    if text.isascii():
+        return True
+    # Whole pages are checked. Dropping their ASCII characters is much faster than searching through them.
+    others = text.encode(errors="surrogatepass").translate(None, _ASCII).decode(errors="surrogatepass")
+    return _ANY.search(others) is None
 
 
 def told(text: str) -> str:

@@ -6,7 +6,7 @@ import pytest
 from django.db import connection, connections
 
 from bench import machine, performance
-from bench.pages import load, measure, records, report, tables, visits
+from bench.pages import bare, load, measure, records, report, tables, visits
 from registry.models import Event, Integration, Release, SearchEntry
 from registry.permissions import GROUPS
 from registry.record import documents
@@ -20,6 +20,7 @@ def few(db: None) -> None:
     for name in GROUPS:
         landscape.group_of(name)
     load.write(load.make_place(200), [*range(1, 60), visits.WHOLE])
+    load.add_large()
 
 
 def test_what_is_made_up_is_valid_and_always_the_same() -> None:
@@ -58,6 +59,7 @@ def test_indexes_are_there_again_afterwards(as_owner: None) -> None:
 def test_every_page_that_is_measured_opens(few: None) -> None:
     costs = measure.measure(visits.all_visits(), {60: connections["default"]}, rounds=2, say=lambda told: None)
     assert {name: len(by_size[60].times_ms) for name, by_size in costs.items()} == dict.fromkeys(costs, 1)
+    assert costs.pop(bare.NAME)[60].queries == {1}
     assert min(min(by_size[60].queries) for by_size in costs.values()) > 1
 
 
@@ -76,9 +78,19 @@ def test_the_table_has_a_column_for_each_size_and_each_step() -> None:
     found = report.lines(costs((1_000, 10.0, 8), (10_000, 11.0, 8), (100_000, 30.0, 9)))
     head, _, line = report.table(found)
     assert [each.strip() for each in head.split("|")[1:-1]] == [
-        "page", "queries", "1,000", "10,000", "100,000", "×10", "×10"
+        "page", "queries", "1,000", "10,000", "100,000", "×10", "×10", "× bare"
     ]  # fmt: skip
-    assert [each.strip() for each in line.split("|")[1:-1]] == ["list", "8 → 9", "10.0", "11.0", "30.0", "1.10", "2.73"]
+    cells = [each.strip() for each in line.split("|")[1:-1]]
+    assert cells == [
+        "list",
+        "8 → 9",
+        "10.0",
+        "11.0",
+        "30.0",
+        "1.10",
+        "2.73",
+        "1.0",
+    ]
 
 
 def test_results_replace_those_before_them_and_nothing_else(tmp_path: Path) -> None:

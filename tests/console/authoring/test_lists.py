@@ -320,3 +320,11 @@ def test_preferences_are_each_persons_own(by_ann: Client, cora: Person) -> None:
     by_ann.force_login(cora)
     assert by_ann.get(LIST).status_code == 200
     assert ListPreference.objects.get().person.username == "ann"
+
+
+def test_the_cells_of_the_list_escape_their_text(client: Client, integration: Integration, ann: Person) -> None:
+    Person.objects.filter(pk=ann.pk).update(first_name="<u>")
+    Integration.objects.update(project="<u>", owner=ann)
+    client.force_login(ann)
+    rows = client.get("/integrations/?columns=project,owner", follow=True).content.decode().partition("<tbody")[2]
+    assert (rows.count("&lt;u&gt;"), rows.count("<u>")) == (2, 0)

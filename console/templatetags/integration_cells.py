@@ -1,0 +1,69 @@
+"""The cells of the list of integrations. In a template, choosing among the columns takes longer than all queries."""
+
+import functools
+from collections.abc import Callable, Iterable
+from html import escape
+from typing import Any
+
+from django import template
+from django.template.loader import render_to_string
+from django.utils.safestring import SafeString
+
+from console import navigation
+from console.listings import Column
+from console.templatetags.shown import NOT_STATED, ago, choice, level, state_badge
+
+register = template.Library()
+
+
+@register.simple_tag
+def integration_cells(row: Any, columns: Iterable[Column]) -> SafeString:
+    cells = (CELLS[column.name] for column in columns if column.name in CELLS)
+    return SafeString("\n".join(f"<td {attributes}>{content(row)}</td>" for attributes, content in cells))
+
+
+def _parties(row: Any) -> str:
+    consumers, providers = (
+        escape(", ".join(dict.fromkeys(system for role, system in row.party_systems if role == side)))
+        for side in ("consumer", "provider")
+    )
+    if not consumers and not providers:
+        return NOT_STATED
+    return f'<span><span class="side">{consumers or "?"}</span> → <span class="side">{providers or "?"}</span></span>'
+
+
+def _version(row: Any) -> str:
+    newest = row.current
+    return f'<span class="paired"><span class="version">{newest.version}</span> {state_badge(newest.state)}</span>'
+
+
+@functools.lru_cache
+def _findings(errors: int, warnings: int) -> str:
+    tally = render_to_string("components/weight.html", {"integration": {"errors": errors, "warnings": warnings}})
+    return f"<span>{tally}</span>" if errors or warnings else ""
+
+
+def _tags(row: Any) -> str:
+    url = navigation.address("integrations")
+    links = " ".join(f'<a class="tag" href="{url}?tag={tag}">{tag}</a>' for tag in map(escape, row.tag_slugs))
+    return links and f"<span>{links}</span>"
+
+
+def _owner(row: Any) -> str:
+    return f'<span class="nowrap">{escape(row.owner.name)}</span>' if row.owner else ""
+
+
+CELLS: dict[str, tuple[str, Callable[[Any], str]]] = {
+    "parties": ('data-label="Parties"', _parties),
+    "project": ('data-label="Project"', lambda row: escape(row.project) or NOT_STATED),
+    "type": ('data-label="Type"', lambda row: escape(choice(row.type)) or NOT_STATED),
+    "criticality": ('data-label="Criticality"', lambda row: level(row.criticality)),
+    "state": ('data-label="State"', lambda row: f"<span>{state_badge(row.state)}</span>"),
+    "revision": ('data-label="Newest version"', _version),
+    "findings": ('data-label="Findings"', lambda row: _findings(row.errors, row.warnings)),
+    "tags": ('class="tags" data-label="Tags"', _tags),
+    "owner": ('data-label="Owner"', _owner),
+    "created": ('class="nowrap" data-label="Created"', lambda row: ago(row.created_at)),
+    "updated": ('class="nowrap" data-label="Changed"', lambda row: ago(row.updated_at)),
+}
+"""The attributes and content of each column's cell. The content is HTML, so each function escapes its text."""
