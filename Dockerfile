@@ -9,7 +9,14 @@ ENV PATH=/opt/venv/bin:$PATH PYTHONUNBUFFERED=1 PYTHONDONTWRITEBYTECODE=1 \
     MODE=production STATE_DIR=/var/lib/registry STATIC_ROOT=/srv/static DJANGO_SETTINGS_MODULE=server.settings \
     WEB_SOCKET=/run/registry/web.sock HOST=0.0.0.0
 RUN useradd --system --uid 10001 --home-dir /var/lib/registry --create-home registry \
-    && install -d -o registry -m 0700 /run/registry
+    && install -d -o registry -m 0700 /run/registry /backups
+# `backup` and `restore` need the client programs of the server's version, from PostgreSQL's own packages.
+ARG POSTGRES_VERSION=18
+RUN apt-get update && apt-get install -y --no-install-recommends postgresql-common \
+    && /usr/share/postgresql-common/pgdg/apt.postgresql.org.sh -y \
+    && apt-get install -y --no-install-recommends postgresql-client-$POSTGRES_VERSION && rm -rf /var/lib/apt/lists/*
+RUN printf '#!/bin/sh\nPYTHONPATH=/srv/registry exec python -m server "$@"\n' > /usr/local/bin/integration-registry \
+    && chmod 755 /usr/local/bin/integration-registry
 COPY --from=packages /opt/venv /opt/venv
 WORKDIR /srv/registry
 COPY . .
@@ -18,7 +25,7 @@ RUN SECRET_KEY=build SIGNING_KEY=$(printf '%064d' 0) ALLOWED_HOSTS=build DATABAS
     python manage.py collectstatic --no-input -v 0 && python -m compileall -q server registry console api
 USER registry
 EXPOSE 8000
-# PostgreSQL and Valkey are not asked: a restart of this process would not mend them.
+# PostgreSQL and Valkey are not asked: a restart of this process would not fix them.
 HEALTHCHECK --interval=10s --timeout=3s --start-period=20s --retries=3 \
     CMD ["python", "-c", "import urllib.request as r; r.urlopen('http://127.0.0.1:8000/healthz/settings', timeout=2)"]
 # The front; docker-compose.yml has what the others run.

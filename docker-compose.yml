@@ -2,15 +2,30 @@
 # file.
 # TLS is terminated by a proxy in front of `front`. The proxy has to set X-Forwarded-For and X-Forwarded-Proto.
 
+x-service: &service
+  restart: unless-stopped
+  logging: {driver: json-file, options: {max-size: 10m, max-file: "5"}}
+  mem_limit: 512m
+  pids_limit: 1024
+
+# Handed on if they are set in the shell or in .env. `python -m server.references` writes this list.
+x-settings: &settings
+  CHECK_NETWORKS:
+
 x-registry: &registry
+  <<: *service
   build: .
   image: integration-registry:latest
-  restart: unless-stopped
+  init: true
   read_only: true
   tmpfs: [/tmp]
   cap_drop: [ALL]
   security_opt: ["no-new-privileges:true"]
+  # Also for variables with names of your own, such as BROKER_ORDERS.
+  env_file: [{path: .env, required: false}]
   environment: &environment
+    <<: *settings
+    PORT: "8000"
     MODE: production
     DATABASE_URL_FILE: /run/secrets/app_database_url
     REDIS_URL: redis://valkey:6379/0
@@ -18,19 +33,21 @@ x-registry: &registry
     SIGNING_KEY_FILE: /run/secrets/signing_key
     METRICS_TOKEN_FILE: /run/secrets/metrics_token
     ALLOWED_HOSTS: ${ALLOWED_HOSTS:?the names it is reached by, with commas},front,127.0.0.1
-    CSRF_TRUSTED_ORIGINS: ${PUBLIC_URL:?such as https://registry.example.com}
-    PUBLIC_URL: ${PUBLIC_URL}
-    EMAIL_URL: ${EMAIL_URL:-}
-    EMAIL_FROM: ${EMAIL_FROM:-registry@localhost}
-    BEHIND_PROXY: "1"
+    CSRF_TRUSTED_ORIGINS: ${CSRF_TRUSTED_ORIGINS:-${PUBLIC_URL}}
+    PUBLIC_URL: ${PUBLIC_URL:?such as https://registry.example.com}
+    BEHIND_PROXY: ${BEHIND_PROXY:-1}
     WEB_SOCKET: /run/registry/web.sock
   secrets: [app_database_url, secret_key, signing_key, metrics_token]
-  volumes: ["state:/var/lib/registry", "sockets:/run/registry"]
+  volumes:
+    - state:/var/lib/registry
+    - sockets:/run/registry
+    - ./deploy/secrets/brokers:/run/secrets/brokers:ro
+    - ./deploy/secrets/checks:/run/secrets/checks:ro
 
 services:
   postgres:
     image: postgres:18
-    restart: unless-stopped
+    <<: *service
     environment:
       POSTGRES_USER: registry
       POSTGRES_DB: registry
@@ -38,6 +55,7 @@ services:
     secrets: [postgres_password]
     volumes: ["postgres:/var/lib/postgresql"]
     networks: [inside]
+    mem_limit: ${POSTGRES_MEMORY:-2g}
     shm_size: 256mb
     stop_grace_period: 1m
     healthcheck:
@@ -49,7 +67,7 @@ services:
 
   valkey:
     image: valkey/valkey:9
-    restart: unless-stopped
+    <<: *service
     command: ["valkey-server", "--appendonly", "yes", "--maxmemory", "256mb", "--maxmemory-policy", "noeviction"]
     volumes: ["valkey:/data"]
     networks: [inside]
@@ -63,7 +81,10 @@ services:
     <<: *registry
     restart: "no"
     # Connects as the owner of the tables. The other services use a role that can't change signatures or the audit log.
-    command: ["sh", "-c", "python manage.py migrate --no-input && python manage.py grant_app_role"]
+    command: [integration-registry, migrate]
+    mem_limit: 1g
+    volumes: ["state:/var/lib/registry", "backups:/backups"]
+    healthcheck: {disable: true}
     environment:
       <<: *environment
       DATABASE_URL_FILE: /run/secrets/database_url
@@ -75,12 +96,9 @@ services:
 
   web:
     <<: *registry
-    environment:
-      <<: *environment
-      DATABASE_POOL_SIZE: "16"
-      WEB_THREADS: "16"
-    command: ["python", "-m", "server.web"]
-    # Has no port, because the front connects over a shared socket. To run several processes, use `--scale web=2`.
+    command: [integration-registry, web]
+    mem_limit: ${WEB_MEMORY:-2g}
+    # Has no port, because the front connects over a shared socket. Runs WEB_PROCESSES processes.
     networks: [inside, outside]
     stop_grace_period: 30s
     healthcheck:
@@ -98,12 +116,16 @@ services:
     # Serves live settings itself, even while all other services are down. Passes all other requests on to web.
     ports: ["127.0.0.1:${PORT:-8000}:8000"]
     secrets: [app_database_url]
+    volumes: ["state:/var/lib/registry", "sockets:/run/registry"]
+    mem_limit: ${FRONT_MEMORY:-1g}
+    ulimits: {nofile: 65536}
     networks: [inside, outside]
     depends_on: [web]
 
   worker:
     <<: *registry
-    command: ["celery", "--app=server.celery", "worker", "--concurrency=2", "--loglevel=INFO", "--without-mingle"]
+    command: [integration-registry, worker]
+    mem_limit: ${WORKER_MEMORY:-2g}
     networks: [inside, outside]
     stop_grace_period: 3m  # to finish collecting or sending messages
     healthcheck:
@@ -118,7 +140,7 @@ services:
 
   beat:
     <<: *registry
-    command: ["celery", "--app=server.celery", "beat", "--loglevel=INFO", "--pidfile="]
+    command: [integration-registry, beat]
     networks: [inside]
     healthcheck:
       # Beat saves its schedule at least every three minutes.
@@ -133,13 +155,14 @@ services:
 
   prometheus:
     image: prom/prometheus:v3.7.3
-    restart: unless-stopped
+    <<: *service
     user: "65534:65534"
     command: ["--config.file=/etc/prometheus/prometheus.yml", "--storage.tsdb.path=/prometheus", "--storage.tsdb.retention.time=30d"]
     volumes:
       - ./deploy/prometheus:/etc/prometheus:ro
       - prometheus:/prometheus
     secrets: [metrics_token]
+    mem_limit: ${PROMETHEUS_MEMORY:-1g}
     ports: ["127.0.0.1:9090:9090"]
     networks: [inside, outside]
     healthcheck:
@@ -151,7 +174,7 @@ services:
 
   alertmanager:
     image: prom/alertmanager:v0.29.0
-    restart: unless-stopped
+    <<: *service
     user: "65534:65534"
     command: ["--config.file=/etc/alertmanager/alertmanager.yml", "--storage.path=/alertmanager"]
     volumes:
@@ -174,6 +197,7 @@ volumes:
   valkey: {}
   state: {}
   sockets: {}
+  backups: {}
   prometheus: {}
   alertmanager: {}
 

@@ -1,0 +1,57 @@
+"""The Helm chart and the Compose file, as Helm and Compose read them."""
+
+import json
+import os
+import shutil
+import subprocess
+
+import pytest
+import yaml
+
+from server.places import PROJECT
+
+CHART = str(PROJECT / "deploy" / "helm" / "integration-registry")
+NEEDED = "--set=host=registry.example,image.repository=images.example/registry"
+
+
+def run(name, *arguments, **environment):
+    if not shutil.which(name):
+        (pytest.fail if os.environ.get("REQUIRE_HELM") else pytest.skip)(f"{name} is not installed.")
+    environment |= {"PATH": os.environ["PATH"]}
+    return subprocess.run([name, *arguments], cwd=PROJECT, env=environment, capture_output=True, text=True)
+
+
+@pytest.mark.filterwarnings("ignore::DeprecationWarning")
+def test_the_chart_fits_the_schemas_of_kubernetes(tmp_path):
+    import kubernetes_validate
+
+    values = tmp_path / "values.yaml"
+    values.write_text("{ingress: {enabled: true}, settings: {HSTS_SECONDS: 63072000, BEHIND_PROXY: 0}}")
+    linted = run("helm", "lint", "--strict", CHART, NEEDED, f"--values={values}")
+    assert linted.returncode == 0, linted.stdout
+    found = list(yaml.safe_load_all(run("helm", "template", "one", CHART, NEEDED, f"--values={values}").stdout))
+    assert {each["kind"] for each in found} == {"Deployment", "Service", "Ingress", "Job", "PodDisruptionBudget"}
+    for each in found:
+        kubernetes_validate.validate(each, "1.35", strict=True)
+        assert ("registry-owner" in json.dumps(each)) == (each["kind"] == "Job")
+        if pod := each["spec"].get("template"):
+            settings = {one["name"]: one.get("value") for one in pod["spec"]["containers"][0]["env"]}
+            assert (settings["HSTS_SECONDS"], settings["BEHIND_PROXY"]) == ("63072000", "0")
+
+
+@pytest.mark.parametrize("wrong", ["host=", "web.replica=3"])
+def test_the_chart_names_a_wrong_value(wrong):
+    done = run("helm", "template", CHART, NEEDED, f"--set={wrong}")
+    assert done.returncode and wrong.partition("=")[0].rpartition(".")[2] in done.stderr
+
+
+def test_compose_hands_on_settings_and_limits_every_service(tmp_path):
+    shutil.copy(PROJECT / "docker-compose.yml", tmp_path)
+    (tmp_path / ".env").write_text("ALLOWED_HOSTS=a\nPUBLIC_URL=https://a\nPORT=81\nBROKER_ORDERS=a:b\nLOG_LEVEL=ERROR")
+    done = run("docker-compose", f"--project-directory={tmp_path}", "config", CHECK_NETWORKS="10.1.0.0/16")
+    assert done.returncode == 0, done.stderr
+    services = yaml.safe_load(done.stdout)["services"]
+    wanted = {"CHECK_NETWORKS": "10.1.0.0/16", "BROKER_ORDERS": "a:b", "LOG_LEVEL": "ERROR", "PORT": "8000"}
+    for name in ("front", "web", "worker", "beat", "migrate"):
+        assert services[name]["environment"].items() >= wanted.items()
+    assert all(each["mem_limit"] and each["logging"]["options"]["max-size"] for each in services.values())
