@@ -136,6 +136,6 @@ class Releases:
             call(self.port, f"{INTEGRATION}/overrides/{self.override}/end", self.headers, {})
             self.override = 0
             return
-        patch = {"contracts": {"payments-api": {"retry": {"max_retries": 1}}}}
+        patch = {"contracts": {"payments-api": {"circuit_breaker": {"forced": "open"}}}}
         body = {"environment": "production", "patch": patch, "reason": "A measurement"}
         self.override = json.loads(call(self.port, f"{INTEGRATION}/overrides", self.headers, body))["id"]

@@ -9,6 +9,8 @@ import sys
 from datetime import UTC, datetime
 from pathlib import Path
 
+from server.environment import env
+
 STANDARD = frozenset(vars(logging.makeLogRecord({}))) | {"message", "asctime", "taskName"}
 
 
@@ -31,7 +33,7 @@ class JsonLine(logging.Formatter):
 def log_lines() -> None:
     handler = logging.StreamHandler(sys.stderr)
     handler.setFormatter(JsonLine())
-    logging.basicConfig(level=os.environ.get("LOG_LEVEL", "INFO"), handlers=[handler])
+    logging.basicConfig(level=env("LOG_LEVEL", "INFO"), handlers=[handler])
     logging.getLogger("uvicorn.error").setLevel(logging.WARNING)
     # The web process logs each request that it answers.
     logging.getLogger("uvicorn.access").propagate = False

@@ -4,6 +4,7 @@ from datetime import UTC, datetime, timedelta
 from typing import Any, Self
 
 from django.apps import apps
+from django.conf import settings
 from django.contrib.postgres.expressions import ArraySubquery
 from django.contrib.postgres.fields import ArrayField
 from django.contrib.postgres.indexes import GinIndex
@@ -20,8 +21,8 @@ NOBODY = "~nobody"
 """Filter value for integrations without an owner. Usernames can't contain a tilde."""
 ME = "~me"
 """Filter value for the current user's integrations, so that a URL can be shared."""
-HEARD_OF_WITHIN = timedelta(seconds=90)
-"""Instances report every 30 seconds. After three missed reports, an instance counts as silent."""
+HEARD_OF_WITHIN = timedelta(seconds=3 * settings.REPORT_EVERY_SECONDS)
+"""After three missed reports, an instance counts as silent."""
 DOCUMENTS = ("current__document", "in_force__document")
 
 

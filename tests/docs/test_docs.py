@@ -1,11 +1,11 @@
 """The links in the documentation work, and its references are complete."""
 
-import ast
 import re
-from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
+
+from server import references
 
 PROJECT = Path(__file__).parents[2]
 PAGES = sorted(
@@ -17,7 +17,6 @@ PAGES = sorted(
     ]
 )
 LINK = re.compile(r"\]\((?!https?://|mailto:)([^)#\s]*)(?:#([^)\s]+))?\)")
-READERS = {"env", "flag", "number", "words", "networks", "doors"}
 
 
 def anchors(page: Path) -> set[str]:
@@ -33,22 +32,16 @@ def test_links_lead_somewhere(page: Path) -> None:
         assert not anchor or anchor in anchors(place), f"{path}#{anchor}"
 
 
-def variables() -> Iterator[str]:
-    """Yield every environment variable that the servers read."""
-    for source in (PROJECT / "server").rglob("*.py"):
-        for node in ast.walk(ast.parse(source.read_text(encoding="utf-8"))):
-            if isinstance(node, ast.Call) and isinstance(node.func, ast.Name) and node.func.id in READERS:
-                match node.args:
-                    case [ast.Constant(value=str(name)), *_] if name.isupper():
-                        yield name
+def test_every_setting_is_in_the_reference_and_in_compose() -> None:
+    for file, text in references.settings_files().items():
+        assert (PROJECT / file).read_text(encoding="utf-8") == text, "run python -m server.references"
 
 
-def test_every_setting_is_in_the_reference() -> None:
-    reference = (PROJECT / "docs/reference/settings.md").read_text(encoding="utf-8")
-    named = {name for name in variables() if f"`{name}`" in reference}
-    assert set(variables()) - named == {"BEAT_SCHEDULE_FILE", "DEBUG", "STATIC_ROOT"}, (
-        "those are of no use to operators"
-    )
+def test_every_package_is_in_the_list_of_licences() -> None:
+    listed = (PROJECT / "docs/reference/licences.md").read_text(encoding="utf-8")
+    # Packages with a marker depend on the system or the version of Python.
+    always = re.findall(r"^([a-z0-9-]+)\S*==\S+ \\$", (PROJECT / "requirements/embedded.txt").read_text(), re.MULTILINE)
+    assert always and [name for name in always if f"| {name} |" not in listed] == [], "run python -m server.references"
 
 
 def test_every_metric_is_in_the_reference() -> None:

@@ -33,7 +33,7 @@ class Command(BaseCommand):
     def _migrate(self, verbosity: int) -> None:
         for _ in range(TRIES):
             try:
-                call_command("migrate", interactive=False, verbosity=verbosity, stdout=self.stdout)
+                call_command("migrate", interactive=False, verbosity=verbosity)
                 return
             except OperationalError as problem:
                 if not isinstance(problem.__cause__, LockNotAvailable | DeadlockDetected):
