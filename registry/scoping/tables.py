@@ -50,6 +50,7 @@ CONDITIONS = {
     "registry_integration": "id IN (SELECT id FROM scope_integration)",
     "registry_event": _OF_CHAIN,
     "registry_chainhead": _OF_CHAIN,
+    "registry_chaincheckpoint": _OF_CHAIN,
     "registry_system": "id IN (SELECT id FROM scope_system)",
     "registry_instance": "system_id IN (SELECT id FROM scope_system)",
     "registry_team": "id IN (SELECT id FROM scope_team)",

@@ -57,7 +57,7 @@ QUERIES = {
     "/live/roll-back/": "?environment=staging&to=<release>",
     "/live/release/": "?environment=belgium",
     "/live/override/": "?environment=production",
-    "/can-release": "?to=production",
+    "/can-release": "?environment=production",
     "/lists/integrations/labels/": "?act=tag&all=1",
 }
 """The query that a route needs, by its end."""
