@@ -14,6 +14,8 @@ from datetime import UTC, datetime
 from functools import partial
 from pathlib import Path
 
+import psycopg
+
 from bench import machine, performance
 from bench.deployment import (
     INTEGRATION,
@@ -96,6 +98,17 @@ class Load:
             yield f"| {phase} | {len(times):,} | {sum(map(bool, problems))} | {max(times):.1f} s |"
 
 
+def obstruct(url: str) -> None:
+    """Keep a transaction open until a migration has waited for it, and five seconds longer."""
+    waiting = "SELECT 1 FROM pg_locks WHERE relation = 'registry_environment'::regclass AND NOT granted"
+    deadline = time.monotonic() + 60
+    with psycopg.connect(url) as database:
+        database.execute("LOCK registry_environment IN ROW EXCLUSIVE MODE")
+        while not database.execute(waiting).fetchall() and time.monotonic() < deadline:
+            time.sleep(0.1)
+        time.sleep(5)
+
+
 def upgrade(site: Deployment, old: Path) -> Load:
     port, old_port, new_port = free_port(), free_port(), free_port()
     load, file = Load(port, site.fill(old)), site.home / "nginx.conf"
@@ -117,6 +130,7 @@ def upgrade(site: Deployment, old: Path) -> Load:
     with load.running():
         time.sleep(PHASE_S)
         load.phase = "`migrate`"
+        threading.Thread(target=obstruct, args=(site.postgres.url,), daemon=True).start()
         print(site.run("-m", "server", "migrate"))
         load.phase = "old version on the new tables"
         state = f"--state={site.home / 'new'}"
@@ -153,7 +167,8 @@ def main() -> int:
 
 `python -m bench.upgrade --write` on {datetime.now(UTC):%-d %B %Y}: {machine.describe()}; load {os.getloadavg()[1]:.1f}.
 From commit {asked.commit} with the demo data, behind nginx without retries. Eight clients read settings, pages and
-the API, report instances, create integrations and make releases. Afterwards, signatures and the audit log are verified.
+the API, report instances, create integrations and make releases. A long transaction is in the way of the migrations.
+Afterwards, signatures and the audit log are verified.
 
 | phase | requests | failed | slowest |
 |---|---:|---:|---:|

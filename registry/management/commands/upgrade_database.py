@@ -8,11 +8,10 @@ from django.conf import settings
 from django.core.management import call_command
 from django.core.management.base import BaseCommand, CommandError
 from django.db import OperationalError, connection
-from psycopg.errors import DeadlockDetected, LockNotAvailable
 
-LOCK_TIMEOUT = "500ms"
-"""Requests queue behind a migration that waits for a lock. It gives up before PostgreSQL looks for deadlocks."""
-TRIES, PAUSE_S = 60, 1.0
+from registry.services.operations import migration_locks
+
+TRIES, PAUSE_S = 30, 1.0
 DROPS_DEFAULT = 'ALTER TABLE "registry_integration" ALTER COLUMN "retirement_reason" DROP DEFAULT'
 """A later migration sets this default again. In between, version 0.1.0 could not create integrations."""
 
@@ -22,7 +21,7 @@ class Command(BaseCommand):
 
     def handle(self, *args: Any, **options: Any) -> None:
         with connection.execute_wrapper(_keeping_default), connection.cursor() as cursor:
-            cursor.execute("SELECT set_config('lock_timeout', %s, false)", [LOCK_TIMEOUT])
+            cursor.execute("SELECT set_config('lock_timeout', %s, false)", [migration_locks.TIMEOUT])
             try:
                 self._migrate(options["verbosity"])
             finally:
@@ -31,16 +30,16 @@ class Command(BaseCommand):
             call_command("grant_app_role", stdout=self.stdout)
 
     def _migrate(self, verbosity: int) -> None:
+        locks = migration_locks.Locks()
         for _ in range(TRIES):
             try:
-                call_command("migrate", interactive=False, verbosity=verbosity)
+                with connection.execute_wrapper(locks):
+                    call_command("migrate", interactive=False, verbosity=verbosity)
                 return
             except OperationalError as problem:
-                if not isinstance(problem.__cause__, LockNotAvailable | DeadlockDetected):
+                if not migration_locks.is_busy(problem):
                     raise
-                # Django leaves a migration's transaction open if one of its deferred statements fails.
-                while connection.atomic_blocks:  # type: ignore[attr-defined]
-                    connection.atomic_blocks[-1].__exit__(type(problem), problem, None)  # type: ignore[attr-defined]
+                locks.prepare_retry(problem)
             self.stdout.write(" a table is in use; trying again.")
             time.sleep(PAUSE_S)
         raise CommandError("A long transaction, such as a backup, is using a table. Run this again when it has ended.")

@@ -1,0 +1,61 @@
+"""Helps a migration that changes several busy tables to get all of its locks.
+
+Such a migration holds one table while it waits for the next, which a request holds that waits for the first. So its
+next attempt starts by locking those tables together, which can be tried many times per second.
+"""
+
+import re
+import time
+from collections.abc import Callable
+from typing import Any
+
+from django.db import OperationalError, connection, transaction
+from psycopg import sql
+from psycopg.errors import DeadlockDetected, LockNotAvailable
+
+TIMEOUT = "500ms"
+"""Requests queue behind a migration that waits for a lock. It gives up before PostgreSQL looks for deadlocks."""
+QUICK_TIMEOUT, QUICK_TRIES, PAUSE_S = "150ms", 20, 0.15
+
+
+def is_busy(problem: OperationalError) -> bool:
+    return isinstance(problem.__cause__, LockNotAvailable | DeadlockDetected)
+
+
+class Locks:
+    """A wrapper for `connection.execute_wrapper` that notes which tables the current transaction names."""
+
+    def __init__(self) -> None:
+        self.transaction: object = None
+        self.named: set[str] = set()
+        self.wanted: list[str] = []
+
+    def __call__(self, execute: Callable[..., Any], statement: Any, *rest: Any) -> Any:
+        if connection.atomic_blocks and connection.atomic_blocks[0] is not self.transaction:
+            tables, self.wanted = self.wanted, []
+            self.transaction, self.named = connection.atomic_blocks[0], set(tables)
+            _lock_together(tables)
+        self.named.update(re.findall(r"\w+", str(statement)))
+        return execute(statement, *rest)
+
+    def prepare_retry(self, problem: OperationalError) -> None:
+        # Django leaves a migration's transaction open if one of its deferred statements fails.
+        while connection.atomic_blocks:
+            connection.atomic_blocks[-1].__exit__(type(problem), problem, None)
+        self.wanted = sorted(self.named.intersection(connection.introspection.table_names()))
+
+
+def _lock_together(tables: list[str]) -> None:
+    for _ in range(QUICK_TRIES if tables else 0):
+        try:
+            with transaction.atomic(), connection.cursor() as cursor:
+                cursor.execute("SELECT set_config('lock_timeout', %s, true)", [QUICK_TIMEOUT])
+                for table in tables:
+                    cursor.execute(sql.SQL("LOCK TABLE {}").format(sql.Identifier(table)))
+                cursor.execute("SELECT set_config('lock_timeout', %s, true)", [TIMEOUT])
+            return
+        except OperationalError as problem:
+            if not is_busy(problem):
+                raise
+        tables = [table, *(each for each in tables if each != table)]  # Wait for the busy one while holding nothing.
+        time.sleep(PAUSE_S)
