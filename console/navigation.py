@@ -90,7 +90,9 @@ PLACES = (
     ),
 )
 SETTINGS = (
-    Page("Account and tokens", "account", words="profile password deputy away api"),
+    Page("Account and tokens", "account", words="profile deputy away api"),
+    Page("Security", "security", words="password passkey authenticator 2fa sessions"),
+    Page("People", "people", words="users invite roles accounts", for_staff=True),
     Page("Access", "access", words="roles permissions strict external auditor"),
     Page("Approval rules", "approval-rules", words="signatures required"),
     Page("Webhooks", "webhooks", words="deliveries cloudevents", for_staff=True),

@@ -7,7 +7,7 @@ from django.urls import URLPattern, path, register_converter
 from django.urls.converters import StringConverter
 
 from console import inbox, search, sheets
-from console.accounts import access, account, session
+from console.accounts import access, account, links, people, security, session, sign_in, single_sign_on
 from console.audit import export, log
 from console.authoring import (
     autosave,
@@ -58,8 +58,16 @@ def page(route: str, view: View, name: str) -> URLPattern:
 
 
 urlpatterns = [
-    path("sign-in/", session.sign_in, name="sign-in"),
-    path("sign-out/", session.sign_out, name="sign-out"),
+    path("sign-in/", sign_in.sign_in, name="sign-in"),
+    path("sign-in/code/", sign_in.code, name="sign-in-code"),
+    path("sign-in/passkey/", sign_in.passkey, name="sign-in-passkey"),
+    path("sign-in/new-password/", sign_in.new_password, name="sign-in-new-password"),
+    path("sign-in/forgot/", links.forgot, name="password-forgot"),
+    path("sign-in/reset/", links.reset, name="password-reset"),
+    path("sign-in/invitation/", links.invitation, name="invitation"),
+    path("sign-in/sso/", single_sign_on.start, name="sso"),
+    path("sign-in/sso/callback/", single_sign_on.callback, name="sso-callback"),
+    path("sign-out/", single_sign_on.sign_out, name="sign-out"),
     path("account/theme/", session.theme, name="theme"),
     page("", inbox.inbox, "home"),
     page("search/", search.search, "search"),
@@ -67,6 +75,21 @@ urlpatterns = [
     page("account/mail/", notices.mail, "account-mail"),
     page("account/away/", notices.away, "away"),
     page("account/away/<int:key>/end/", notices.end, "away-end"),
+    page("account/security/", security.security, "security"),
+    page("account/security/password/", security.password, "password-change"),
+    page("account/security/app/", security.add_app, "app-new"),
+    page("account/security/app/remove/", security.remove_app, "app-remove"),
+    page("account/security/passkeys/new/", security.add_passkey, "passkey-new"),
+    page("account/security/passkeys/<int:key>/remove/", security.remove_passkey, "passkey-remove"),
+    page("account/security/recovery-codes/", security.recovery_codes, "recovery-codes"),
+    page("account/security/sso/", security.connect, "sso-connect"),
+    page("account/security/sessions/end/", security.end_sessions, "sessions-end"),
+    page("account/security/sessions/<int:key>/end/", security.end_sessions, "session-end"),
+    page("people/", people.everyone, "people"),
+    page("people/invite/", people.invite, "person-invite"),
+    page("people/<int:key>/", people.person, "person"),
+    page("people/<int:key>/active/", people.set_active, "person-active"),
+    page("people/<int:key>/invite/", people.invite_again, "person-invite-again"),
     page("notices/", notices.notices, "notices"),
     page("notices/<int:key>/", notices.opened, "notice"),
     path("notices/count/", notices.count, name="notices-count"),

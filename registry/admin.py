@@ -2,6 +2,8 @@
 
 from typing import Any
 
+from allauth.account.admin import EmailAddress
+from allauth.socialaccount.admin import SocialAccount, SocialApp, SocialToken
 from django.contrib import admin
 from django.contrib.auth.admin import GroupAdmin, UserAdmin
 from django.contrib.auth.models import Group
@@ -10,11 +12,14 @@ from django.http import HttpRequest, HttpResponse
 
 from registry.models import ChainHead, Event, OutboxMessage, Person, Release
 from registry.services import locks
+from registry.services.accounts import passwords
 from registry.services.audit import events
 
 admin.site.site_header = "Integration registry"
 admin.site.site_title = "Integration registry"
 admin.site.unregister(Group)
+# Whoever could edit these could connect their own identity to another user's account.
+admin.site.unregister([EmailAddress, SocialAccount, SocialApp, SocialToken])
 
 
 class LookOnly(admin.ModelAdmin):  # type: ignore[type-arg]
@@ -60,6 +65,11 @@ class Told:
 class PersonAdmin(Told, UserAdmin):  # type: ignore[type-arg]
     list_display = ("username", "name", "email", "is_active")
 
+    def save_model(self, request: HttpRequest, row: Any, form: Any, change: bool) -> None:
+        if not change:
+            row.must_change_password = row.has_usable_password()
+        super().save_model(request, row, form, change)
+
     @transaction.atomic
     def user_change_password(self, request: HttpRequest, id: str, form_url: str = "") -> HttpResponse:  # noqa: A002
         """Record the change of a password, because whoever sets it could sign as this user."""
@@ -67,7 +77,7 @@ class PersonAdmin(Told, UserAdmin):  # type: ignore[type-arg]
         response = super().user_change_password(request, id, form_url)
         for person in Person.objects.filter(pk__in=before):
             if person.password != before[person.pk]:
-                events.record("person.password_set", by=request.user, subject=f"person/{person}")  # type: ignore[arg-type]
+                passwords.was_set(person, by=request.user)  # type: ignore[arg-type]
         return response
 
 

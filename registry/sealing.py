@@ -1,4 +1,4 @@
-"""Encrypts secrets with the installation's SECRET_KEY: webhook secrets, and the keys of dead letter sources."""
+"""Encrypts secrets with the installation's SECRET_KEY: those of webhooks, dead letter sources and accounts."""
 
 import base64
 import functools
@@ -11,7 +11,7 @@ from cryptography.hazmat.primitives.ciphers.aead import AESGCM
 from django.conf import settings
 
 NONCE_BYTES = 12
-LETTERS, WEBHOOKS = "letters", "webhooks"
+LETTERS, WEBHOOKS, ACCOUNTS = "letters", "webhooks", "accounts"
 
 
 class Unsealed(Exception):

@@ -4,6 +4,7 @@ import sys
 from pathlib import Path
 from typing import Any
 
+from server import single_sign_on
 from server.environment import (
     BadEnvironment,
     database,
@@ -54,6 +55,8 @@ INSTALLED_APPS = [
     "django.contrib.humanize",
     "django.contrib.postgres",
     "django_htmx",
+    "allauth.account",
+    "allauth.socialaccount",
     "rest_framework",
     "drf_spectacular",
     "drf_spectacular_sidecar",
@@ -72,6 +75,7 @@ MIDDLEWARE = [
     "django.contrib.auth.middleware.AuthenticationMiddleware",
     "django.contrib.messages.middleware.MessageMiddleware",
     "django.middleware.clickjacking.XFrameOptionsMiddleware",
+    "allauth.account.middleware.AccountMiddleware",
     "django_htmx.middleware.HtmxMiddleware",
     "server.access.Access",
     "console.error_pages.Refusals",
@@ -137,6 +141,14 @@ AUTH_PASSWORD_VALIDATORS = [
     {"NAME": f"django.contrib.auth.password_validation.{name}"}
     for name in ("UserAttributeSimilarityValidator", "MinimumLengthValidator", "CommonPasswordValidator")
 ]
+# Single sign-on with OpenID Connect. See docs/guides/sign-in.md.
+OIDC_ISSUER = single_sign_on.issuer(env("OIDC_ISSUER", ""))
+OIDC_CLIENT_ID = env("OIDC_CLIENT_ID", None if OIDC_ISSUER else "")
+OIDC_CLIENT_SECRET = env("OIDC_CLIENT_SECRET", "")
+OIDC_NAME = env("OIDC_NAME", "single sign-on")
+OIDC_SCOPES = words("OIDC_SCOPES", default="profile,email")
+OIDC_GROUPS_CLAIM = env("OIDC_GROUPS_CLAIM", "groups")
+OIDC_GROUPS = single_sign_on.group_mapping(env("OIDC_GROUPS", ""))
 # Public keys of retired signing keys, 64 hexadecimal digits each, for verifying old signatures.
 RETIRED_PUBLIC_KEYS = words("RETIRED_PUBLIC_KEYS")
 require_keys("SIGNING_KEY", SIGNING_KEY)

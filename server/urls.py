@@ -7,8 +7,13 @@ from django.http import HttpResponsePermanentRedirect
 from django.templatetags.static import static
 from django.urls import include, path
 from django.urls.resolvers import URLPattern, URLResolver
+from django.views.generic import RedirectView
+
+from console.accounts import sign_in
 
 urlpatterns: list[URLPattern | URLResolver] = [
+    path("admin/login/", sign_in.admin_sign_in),
+    path("admin/password_change/", RedirectView.as_view(pattern_name="password-change")),
     path("admin/", admin.site.urls),
     # Browsers request this file on pages that do not name an icon, such as those of the admin.
     path("favicon.ico", lambda request: HttpResponsePermanentRedirect(static("icon.svg"))),

@@ -1,4 +1,4 @@
-"""Signing in and out, and the theme cookie."""
+"""Begins and requires a session, and keeps the theme cookie."""
 
 import functools
 from collections.abc import Callable
@@ -7,11 +7,10 @@ from typing import Any
 from urllib.parse import urlsplit
 
 from django.conf import settings
-from django.contrib.auth import views as auth
+from django.contrib import auth
 from django.contrib.auth.decorators import login_required
-from django.contrib.auth.forms import AuthenticationForm
 from django.contrib.auth.views import redirect_to_login
-from django.core.exceptions import ValidationError
+from django.db import transaction
 from django.http import HttpRequest, HttpResponse, HttpResponseRedirect
 from django.http.response import HttpResponseBase
 from django.urls import reverse
@@ -19,37 +18,32 @@ from django.utils.http import url_has_allowed_host_and_scheme
 from django.views.csrf import csrf_failure
 from django.views.decorators.http import require_POST
 
-from registry.services.accounts import passwords
+from registry.models import Person
+from registry.services.accounts import sessions
 
 YEAR_SECONDS = 365 * 24 * 60 * 60
 
 
-class SignInForm(AuthenticationForm):
-    """Username and password. The error message says what to do when they do not match."""
-
-    error_messages = {
-        "invalid_login": "Wrong user name or password. The password is case-sensitive.",
-        "too_many": "Too many wrong passwords. Wait 15 minutes and try again.",
-        "inactive": "This account is disabled. Ask an administrator.",
-    }
-
-    def clean(self) -> dict[str, object]:
-        # PostgreSQL cannot store NUL characters, so no user has such a name.
-        if "\x00" in "".join(str(value) for value in self.data.values()):
-            raise ValidationError(self.error_messages["invalid_login"], code="invalid_login")
-        return super().clean()
-
-    def get_invalid_login_error(self) -> ValidationError:
-        door = passwords.sign_in_door(self.cleaned_data.get("username", ""))
-        if passwords.is_closed(door, limit=passwords.MAX_SIGN_INS):
-            return ValidationError(self.error_messages["too_many"], code="too_many")
-        return super().get_invalid_login_error()
+@transaction.atomic
+def begin(request: HttpRequest, person: Person, method: str) -> None:
+    """Sign a user in who has passed all checks. Nothing of the browser's earlier session is kept."""
+    request.session.flush()
+    auth.login(request, person)
+    assert request.session.session_key is not None
+    user_agent = request.headers.get("User-Agent", "")
+    sessions.started(by=person, session_key=request.session.session_key, method=method, user_agent=user_agent)
 
 
-sign_in = auth.LoginView.as_view(
-    template_name="registration/sign_in.html", authentication_form=SignInForm, redirect_authenticated_user=True
-)
-sign_out = auth.LogoutView.as_view()
+def next_page(request: HttpRequest, *, default: str = "home") -> str:
+    """Return the address in the parameter `next`, if it belongs to this site."""
+    wanted = request.POST.get("next") or request.GET.get("next", "")
+    is_ours = url_has_allowed_host_and_scheme(wanted, {request.get_host()}, require_https=request.is_secure())
+    return wanted if is_ours else reverse(default)
+
+
+def site(request: HttpRequest) -> str:
+    """Return the origin at which the browser has opened the registry."""
+    return f"{request.scheme}://{request.get_host()}"
 
 
 def asked_to_sign_in(view: Callable[..., HttpResponseBase]) -> Callable[..., HttpResponseBase]:
@@ -91,9 +85,7 @@ def form_refused(request: HttpRequest, reason: str = "") -> HttpResponse:
 @require_POST
 def theme(request: HttpRequest) -> HttpResponse:
     """Store the chosen theme in a cookie, so that the server can render pages in that theme from the start."""
-    back = request.POST.get("next", "")
-    is_ours = url_has_allowed_host_and_scheme(back, {request.get_host()}, require_https=request.is_secure())
-    response = HttpResponseRedirect(back if is_ours else reverse("home"))
+    response = HttpResponseRedirect(next_page(request))
     chosen = request.POST.get("theme", "")
     if chosen in {"light", "dark"}:
         response.set_cookie(

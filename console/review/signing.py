@@ -1,7 +1,8 @@
-"""Signing for a role: the page shows what is signed and for whom, and asks for the password."""
+"""Signing for a role: the page shows what is signed and for whom, and asks for the password or a new sign-in."""
 
 from typing import Any
 
+from django.conf import settings
 from django.contrib import messages
 from django.http import Http404, HttpRequest, HttpResponse
 from django.shortcuts import redirect, render
@@ -9,6 +10,7 @@ from django.urls import reverse
 from django.views.decorators.http import require_http_methods
 
 from console import subject
+from console.accounts import single_sign_on
 from console.comparison import compared
 from console.people import signed_in
 from console.review.review import last_signature, rounds_of
@@ -16,6 +18,7 @@ from registry import permissions
 from registry.errors import Conflict, NotAllowed
 from registry.models import MEANINGS, ROLE_SECTIONS, Integration, Person, Review, Role, SignOff
 from registry.permissions import RoleOffer
+from registry.services.accounts.single_sign_on import Identity
 from registry.services.review import reviews
 
 
@@ -35,15 +38,20 @@ def _answer(request: HttpRequest, slug: str, role: str, *, carried: bool) -> Htt
     if role not in Role.values:
         raise Http404(role)
     integration = subject.find(slug)
-    shown = _meant(integration, request.POST.get("review", ""))
+    confirmation = single_sign_on.take_confirmation(request)
+    form = confirmation.form if confirmation else {name: request.POST.get(name, "") for name in ("review", "seen")}
+    is_sent = confirmation is not None or request.method == "POST"
+    shown = _meant(integration, form["review"])
     if shown is None:
         raise Http404("nothing is under review")
     by = signed_in(request)
-    seen = request.POST.get("seen", "") if request.method == "POST" else request.GET.get("seen", shown.content_hash)
+    seen = form["seen"] if is_sent else request.GET.get("seen", shown.content_hash)
     offer = next((each for each in permissions.roles_for(by, shown) if each.role == role), None)
     if offer is None:
         raise Http404(f"this review asks for no {role}")
-    if request.method == "POST":
+    if confirmation:
+        return _signed(request, integration, shown, offer, seen, carried=carried, identity=confirmation.identity)
+    if is_sent and (by.has_usable_password() or not settings.OIDC_ISSUER):
         return _signed(request, integration, shown, offer, seen, carried=carried)
     if own := _own(shown, role, by):
         return _outcome(request, integration, shown, seen, own=own, status=200)
@@ -51,6 +59,8 @@ def _answer(request: HttpRequest, slug: str, role: str, *, carried: bool) -> Htt
         return _outcome(request, integration, shown, seen)
     if not offer.allowed:
         raise NotAllowed(offer.reason, "See the review page for who may sign.")
+    if is_sent:
+        return single_sign_on.confirm(request, {"review": str(shown.pk), "seen": seen})
     return _page(request, integration, shown, offer, carried=carried and offer.carries is not None)
 
 
@@ -70,12 +80,19 @@ def _own(shown: Review, role: str, by: Person) -> SignOff | None:
 
 
 def _signed(
-    request: HttpRequest, integration: Integration, shown: Review, offer: RoleOffer, seen: str, *, carried: bool
+    request: HttpRequest,
+    integration: Integration,
+    shown: Review,
+    offer: RoleOffer,
+    seen: str,
+    *,
+    carried: bool,
+    identity: Identity | None = None,
 ) -> HttpResponse:
     by, password = signed_in(request), request.POST.get("password", "")
     give = reviews.carry_over if carried else reviews.sign
     try:
-        give(shown, role=offer.role, by=by, password=password, seen_hash=seen)
+        give(shown, role=offer.role, by=by, password=password, identity=identity, seen_hash=seen)
     except Conflict as refused:
         now = rounds_of(integration).get(pk=shown.pk)
         return _outcome(request, integration, now, seen, refused=refused, own=_own(shown, offer.role, by))

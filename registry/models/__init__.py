@@ -35,6 +35,7 @@ from .revisions import Contribution, Revision
 from .scenarios import ScenarioResult
 from .schedules import ScheduledRelease
 from .search import SearchEntry, SearchWord
+from .sign_in import AuthenticatorApp, Passkey, RecoveryCode, SignIn
 from .sources import DeadLetterSource, DepthReading
 from .surveys import Survey, SurveyFinding
 from .synthetic_checks import SyntheticCheck, SyntheticCheckHour, SyntheticCheckOutage
@@ -54,6 +55,7 @@ __all__ = [
     "AccessPolicy",
     "Alert",
     "ApprovalRule",
+    "AuthenticatorApp",
     "Broker",
     "ChainCheckpoint",
     "ChainHead",
@@ -90,10 +92,12 @@ __all__ = [
     "OutboxMessage",
     "Override",
     "Page",
+    "Passkey",
     "Payload",
     "PayloadEdit",
     "PendingComment",
     "Person",
+    "RecoveryCode",
     "RedriveAttempt",
     "RedriveItem",
     "RedriveJob",
@@ -107,6 +111,7 @@ __all__ = [
     "ScheduledRelease",
     "SearchEntry",
     "SearchWord",
+    "SignIn",
     "SignOff",
     "Survey",
     "SurveyFinding",

@@ -22,6 +22,8 @@ def granted(codename: str) -> Q:
 class Person(AbstractUser):
     """A user."""
 
+    must_change_password = models.BooleanField(default=False, db_default=False)
+    """Whether someone else has set the password."""
     wants_mail = models.BooleanField(default=True)
     is_external = models.BooleanField(
         "external", default=False, db_default=False, help_text="Sees only the integrations of their own teams."

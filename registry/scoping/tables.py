@@ -73,6 +73,10 @@ CONDITIONS = {
     "registry_token": "person_id = {person}",
     "registry_upload": "person_id = {person}",
     **dict.fromkeys(
+        ("registry_authenticatorapp", "registry_passkey", "registry_recoverycode", "registry_signin"),
+        "person_id = {person}",
+    ),
+    **dict.fromkeys(
         ("registry_webhook", "registry_delivery", "registry_deliveryattempt", "registry_outboxmessage"), "false"
     ),
 }

@@ -16,6 +16,7 @@ from django.core.mail import send_mail
 from django.db import transaction
 from django.utils import timezone
 
+from registry import sealing
 from registry.live.hints import CHANNEL
 from registry.models import OutboxMessage
 
@@ -36,6 +37,12 @@ def put(kind: str, *payloads: dict[str, Any]) -> None:
         OutboxMessage(kind=kind, payload=payload, created_at=now, next_attempt_at=now) for payload in payloads
     )
     transaction.on_commit(ring)
+
+
+def put_secret_mail(*, to: str, subject: str, text: str) -> None:
+    """Queue an e-mail with its text encrypted, so that those who can read the outbox can't use the links in it."""
+    sealed = sealing.box(sealing.ACCOUNTS).encrypt(text.encode()).decode()
+    put("secret_mail", {"to": to, "subject": subject, "sealed_text": sealed})
 
 
 def ring(task: str = TASK) -> None:
@@ -120,9 +127,14 @@ def _send_mail(payload: dict[str, Any]) -> None:
     send_mail(payload["subject"], payload["text"], None, [payload["to"]])
 
 
+def _send_secret_mail(payload: dict[str, Any]) -> None:
+    _send_mail(payload | {"text": sealing.box(sealing.ACCOUNTS).decrypt(payload["sealed_text"]).decode()})
+
+
 CARRIERS: dict[str, Callable[[dict[str, Any]], None]] = {
     "release.published": _publish_hint,
     "mail": _send_mail,
+    "secret_mail": _send_secret_mail,
 }
 
 

@@ -28,7 +28,7 @@ if (jump) {
     const wanted = typed.toLowerCase().split(/\s+/).filter(Boolean);
     const fits = (label) => wanted.every((each) => label.toLowerCase().split(/\s+/).some((word) => word.startsWith(each)));
     const labels = new Map();
-    for (const each of document.querySelectorAll("main .page-head .actions :is(a, button), main .tabs a:not([aria-current])")) {
+    for (const each of document.querySelectorAll("main .page-head .actions :is(a, button), main .tabs a:not([aria-current]), main .yours a.button, main a[data-offered]")) {
       const label = each.textContent.replace(/\s+/g, " ").trim();
       if (label && !each.closest("[hidden]") && !labels.has(label) && fits(label)) labels.set(label, each);
     }

@@ -148,7 +148,16 @@ def test_nobody_sees_a_page_before_signing_in(client: Client, page: Any) -> None
         "group": 1,
     }
     wanted = {name: given.get(name, "x") for name in page.pattern.converters}
-    if page.name in {"sign-in", "theme"}:
+    if page.name in {
+        "sign-in",
+        "sign-in-passkey",
+        "password-forgot",
+        "password-reset",
+        "invitation",
+        "sso",
+        "sso-callback",
+        "theme",
+    }:
         pytest.skip("for everybody")
     url = reverse(page.name, kwargs=wanted)
     answer = client.post(url) if page.name == "sign-out" else client.get(url)

@@ -1,81 +1,139 @@
-"""Checks passwords at sign-in and before a signature, and blocks further attempts after too many wrong ones."""
+"""Checks, changes and resets passwords."""
 
-import hashlib
-import logging
-from typing import Any
+import ipaddress
 
-from django.contrib.auth.backends import ModelBackend
-from django.core.cache import cache
-from django.core.exceptions import PermissionDenied
-from django.http import HttpRequest
-from redis.exceptions import RedisError
+from django.contrib import auth
+from django.contrib.auth.password_validation import validate_password
+from django.core.exceptions import ValidationError
+from django.db import transaction
 
 from registry import origin
+from registry.errors import Invalid, NotAllowed
 from registry.models import Person
-
-log = logging.getLogger(__name__)
+from registry.record.findings import Problem
+from registry.services import locks
+from registry.services.accounts import attempts, links, mails, sessions
+from registry.services.accounts.attempts import Limit
+from registry.services.audit import events
 
 MAX_TRIES = 5
+"""Wrong passwords of a user who is signed in."""
 MAX_SIGN_INS = 10
-FORGOTTEN_AFTER_SECONDS = 15 * 60
+"""Wrong passwords for one name from one address. Lower than the others, so that one stranger can't lock a user out."""
+MAX_SIGN_INS_PER_NAME = 30
+MAX_SIGN_INS_PER_ADDRESS = 50
+MAX_RESETS_PER_MAILBOX = 3
+MAX_RESETS_PER_ADDRESS = 20
 
 
-def may_try(door: str, *, limit: int = MAX_TRIES) -> bool:
-    """Count an attempt before its password is checked, so that concurrent attempts are counted too. Return whether it
-    is allowed.
-    """
-    key = _key(door)
+class WrongPassword(NotAllowed):
+    """A signed-in user has entered a password that isn't theirs."""
+
+
+def authenticate(username: str, password: str) -> Person:
+    """Return the user with this name and password. Unknown names are counted and answered like known ones."""
+    here = Limit(f"sign-in:{username}:{_network()}", MAX_SIGN_INS)
+    wider = (address_limit(), _name_limit(username))
+    for limit in (here, *wider):
+        limit.take()
+    person = auth.authenticate(username=username, password=password)
+    if person is None:
+        attempts.failed(Person.objects.filter(username=username).first(), "password")
+        raise NotAllowed("Wrong user name or password.", "The password is case-sensitive.")
+    here.reset()
+    for limit in wider:
+        limit.give_back()
+    return person
+
+
+def address_limit() -> Limit:
+    """Return the limit for all failed sign-ins from the address of this request."""
+    return Limit(f"address:{_network()}", MAX_SIGN_INS_PER_ADDRESS, "Too many failed sign-ins from your network.")
+
+
+def confirm(by: Person, password: str) -> Person:
+    """Check the password of a signed-in user again, and return the user as stored now."""
+    limit = Limit(f"sign:{by.pk}", MAX_TRIES)
+    limit.take()
+    known = Person.objects.filter(pk=by.pk, is_active=True).first()
+    if known is None or not known.check_password(password):
+        raise WrongPassword("Wrong password.", "Enter the password you sign in with.")
+    limit.reset()
+    return known
+
+
+@transaction.atomic
+def change(new_password: str, *, by: Person) -> Person:
+    """Change the password of a user who has just entered the current one. This ends all their sessions."""
+    person = locks.people([by.pk])[by.pk]
+    _replace(person, new_password)
+    events.record("person.password_changed", by=person, subject=f"person/{person}")
+    mails.changed(person, "The password was changed")
+    return person
+
+
+@transaction.atomic
+def request_reset(email: str) -> None:
+    """Send a link to the users with this address. The caller can't tell whether there are any."""
+    Limit(f"reset-from:{_network()}", MAX_RESETS_PER_ADDRESS, "Too many requests.").take()
+    Limit(f"reset:{email.upper()}", MAX_RESETS_PER_MAILBOX, "Too many requests.").take()
+    for person in Person.objects.filter(email__iexact=email, is_active=True):
+        # A password would let users of single sign-on in after their provider has blocked them.
+        if person.has_usable_password():
+            events.record("person.reset_requested", by=None, subject=f"person/{person}")
+            mails.reset(person)
+
+
+@transaction.atomic
+def reset(token: str, new_password: str) -> Person:
+    """Set the password with the link from an e-mail. Second factors stay in place."""
+    person = links.RESET.owner(token, lock=True)
+    _replace(person, new_password)
+    _name_limit(person.username).reset()
+    Limit(f"sign-in:{person.username}:{_network()}", MAX_SIGN_INS).reset()
+    events.record("person.password_reset", by=person, subject=f"person/{person}")
+    mails.changed(person, "The password was reset")
+    return person
+
+
+@transaction.atomic
+def accept_invitation(token: str, new_password: str) -> Person:
+    person = links.INVITATION.owner(token, lock=True)
+    _replace(person, new_password)
+    events.record("person.invitation_accepted", by=person, subject=f"person/{person}")
+    return person
+
+
+@transaction.atomic
+def was_set(person: Person, *, by: Person | None) -> None:
+    """Record that an administrator or operator has set a password. Its user has to replace it."""
+    if by != person:
+        Person.objects.filter(pk=person.pk).update(must_change_password=person.has_usable_password())
+        sessions.end_all(person)
+    events.record("person.password_set", by=by, subject=f"person/{person}")
+    mails.changed(person, "An administrator has set a new password")
+
+
+def _replace(person: Person, password: str) -> None:
     try:
-        cache.add(key, 0, FORGOTTEN_AFTER_SECONDS)
-        return cache.incr(key) <= limit
-    except ValueError:
-        # The counter expired between these two calls.
-        return True
-    except RedisError:
-        # Without the cache nobody is locked out, but the password is still checked.
-        log.warning("wrong passwords are not counted: the cache does not answer", exc_info=True)
-        return True
+        validate_password(password, person)
+    except ValidationError as refused:
+        raise Invalid([Problem("new_password", " ".join(refused.messages).removesuffix("."))]) from None
+    if person.has_usable_password() and person.check_password(password):
+        raise Invalid([Problem("new_password", "this is your current password", "Choose a different one.")])
+    person.set_password(password)
+    person.must_change_password = False
+    person.save(update_fields=("password", "must_change_password"))
+    sessions.end_all(person)
 
 
-def is_closed(door: str, *, limit: int = MAX_TRIES) -> bool:
-    """Whether further attempts are refused."""
-    try:
-        return int(cache.get(_key(door), 0)) >= limit
-    except RedisError:
-        return False
+def _name_limit(username: str) -> Limit:
+    return Limit(f"name:{username}", MAX_SIGN_INS_PER_NAME)
 
 
-def came_in(door: str) -> None:
-    """Reset the count of wrong attempts."""
-    try:
-        cache.delete(_key(door))
-    except RedisError:
-        log.warning("wrong passwords are not forgotten: the cache does not answer", exc_info=True)
-
-
-def sign_in_door(username: str) -> str:
-    """Return the counter's key, made of user name and address: a stranger elsewhere can't lock a user out, and unknown
-    names are treated alike.
-    """
-    return f"sign-in:{username}:{origin.current.get().ip}"
-
-
-class CountedSignIn(ModelBackend):
-    """Authenticates with a password and limits the attempts, for the console and Django's admin."""
-
-    def authenticate(
-        self, request: HttpRequest | None, username: str | None = None, password: str | None = None, **more: Any
-    ) -> Person | None:
-        door = sign_in_door(username or "")
-        if not may_try(door, limit=MAX_SIGN_INS):
-            raise PermissionDenied("too many wrong passwords")
-        person = super().authenticate(request, username, password, **more)
-        if person is None:
-            return None
-        came_in(door)
-        assert isinstance(person, Person)
-        return person
-
-
-def _key(door: str) -> str:
-    return f"wrong-passwords:{hashlib.sha256(door.encode(errors='replace')).hexdigest()}"
+def _network() -> str:
+    """Return the address of this request. With IPv6, one client has a whole /64 network."""
+    ip = origin.current.get().ip
+    if ":" not in ip:
+        return ip
+    return str(ipaddress.IPv6Address(ip).ipv4_mapped or ipaddress.ip_network((ip, 64), strict=False))

@@ -28,7 +28,8 @@ from registry.permissions import RoleOffer
 from registry.record import SECTIONS, DesignRecord
 from registry.record.findings import Problem
 from registry.services import locks
-from registry.services.accounts import passwords
+from registry.services.accounts import passwords, single_sign_on
+from registry.services.accounts.single_sign_on import Identity
 from registry.services.audit import events
 from registry.services.authoring import indexing, revisions
 from registry.services.authoring.revisions import subject
@@ -40,20 +41,27 @@ from registry.services.text import Reading
 MAX_PATHS_SEEN = 500
 
 
-def sign(review: Review, *, role: str, by: Person, password: str, seen_hash: str) -> SignOff:
-    """Sign the reviewed version in a role, as the user saw it. The last required signature approves and releases it."""
+def sign(
+    review: Review, *, role: str, by: Person, seen_hash: str, password: str = "", identity: Identity | None = None
+) -> SignOff:
+    """Sign the reviewed version in a role, as the user saw it. The last required signature approves and releases it.
+
+    The user proves who they are with their `password`, or with the `identity` from a new single sign-on.
+    """
     if role not in Role.values:
         raise Invalid([Problem("role", "is not a role of a review", f"Choose from {', '.join(Role.values)}.")])
-    _confirm(by, password, review=review, role=role)
-    return _sign(review.pk, Role(role), by=by, seen_hash=seen_hash)
+    proof = single_sign_on.confirm(by, identity) if identity else _confirm(by, password, review=review, role=role)
+    return _sign(review.pk, Role(role), by=by, proof=proof, seen_hash=seen_hash)
 
 
-def carry_over(review: Review, *, role: str, by: Person, password: str, seen_hash: str) -> SignOff:
+def carry_over(
+    review: Review, *, role: str, by: Person, seen_hash: str, password: str = "", identity: Identity | None = None
+) -> SignOff:
     """Apply the user's signature of an earlier round to this one. All sections of the role must be unchanged."""
     if role not in Role.values:
         raise Invalid([Problem("role", "is not a role of a review", f"Choose from {', '.join(Role.values)}.")])
-    _confirm(by, password, review=review, role=role)
-    return _sign(review.pk, Role(role), by=by, seen_hash=seen_hash, carried=True)
+    proof = single_sign_on.confirm(by, identity) if identity else _confirm(by, password, review=review, role=role)
+    return _sign(review.pk, Role(role), by=by, proof=proof, seen_hash=seen_hash, carried=True)
 
 
 @transaction.atomic
@@ -112,7 +120,7 @@ def revise(review: Review, record: DesignRecord, *, by: Person, reason: str) -> 
 
 
 @transaction.atomic
-def _sign(key: int, role: Role, *, by: Person, seen_hash: str, carried: bool = False) -> SignOff:
+def _sign(key: int, role: Role, *, by: Person, proof: dict[str, Any], seen_hash: str, carried: bool = False) -> SignOff:
     integration, revision, review = locks.review(key)
     _require_open(review)
     if seen_hash != review.content_hash:
@@ -124,7 +132,7 @@ def _sign(key: int, role: Role, *, by: Person, seen_hash: str, carried: bool = F
             "Sections your signature covers have changed, so it can't be carried over.", "Read it and sign again."
         )
     now = timezone.now()
-    sign_off = _signed(integration, review, offer, by=by, at=now, carried=carried)
+    sign_off = _signed(integration, review, offer, by=by, proof=proof, at=now, carried=carried)
     lacking = review.lacking()
     missing = sum(lacking.values()) - 1
     if not missing:
@@ -210,7 +218,14 @@ def approved_version(previous: Revision | None, revision: Revision) -> tuple[int
 
 
 def _signed(
-    integration: Integration, review: Review, offer: RoleOffer, *, by: Person, at: datetime, carried: bool
+    integration: Integration,
+    review: Review,
+    offer: RoleOffer,
+    *,
+    by: Person,
+    proof: dict[str, Any],
+    at: datetime,
+    carried: bool,
 ) -> SignOff:
     role, earlier = offer.role, offer.carries if carried else None
     sign_off = SignOff(
@@ -226,7 +241,8 @@ def _signed(
         meaning=MEANINGS[role],
         content_hash=review.content_hash,
         section_hashes={section: review.section_hashes[section] for section in ROLE_SECTIONS[role]},
-        saw=_saw(integration, review),
+        # Inside `saw`, so that earlier releases of the registry can verify the signature too.
+        saw=_saw(integration, review) | {"authentication": proof},
         signed_at=at,
     )
     signature = signing.sign(sign_off.signed_bytes)
@@ -332,19 +348,19 @@ def _standing(review: Review) -> Any:
     return SignOff.objects.filter(review=review, voided_at__isnull=True)
 
 
-def _confirm(by: Person, password: str, *, review: Review, role: str) -> None:
+def _confirm(by: Person, password: str, *, review: Review, role: str) -> dict[str, Any]:
     """Verify the user's password again. After five wrong ones, signing is blocked for 15 minutes.
 
     Each wrong password is logged outside the transaction, which is rolled back.
     """
-    door = f"sign:{by.pk}"
-    if not passwords.may_try(door):
-        raise NotAllowed("Too many wrong passwords.", "Wait 15 minutes and try again.")
-    known = Person.objects.filter(pk=by.pk, is_active=True).first()
-    if known is None or not known.check_password(password):
+    try:
+        known = passwords.confirm(by, password)
+    except passwords.WrongPassword:
         with transaction.atomic():
             integration = review.integration
             about = f"integration/{integration.slug}/{review.version}"
             events.record("review.password_refused", by=by, integration=integration, subject=about, data={"role": role})
-        raise NotAllowed("Wrong password.", "Enter the password you sign in with.")
-    passwords.came_in(door)
+        raise
+    if known.must_change_password:
+        raise NotAllowed("Someone else has set your password.", "Change it under Security, then sign.")
+    return {"method": "password"}

@@ -21,7 +21,7 @@ from registry.models import (
     SignOff,
     find_version,
 )
-from registry.services.accounts import passwords
+from registry.services.accounts import attempts, passwords
 from registry.services.authoring import lifecycle, revisions
 from registry.services.review import reviews, submitting, threads
 from tests import landscape
@@ -358,9 +358,13 @@ def _next_review(integration: Integration, by: Person, *, submit: Person, rto: s
 
 
 def test_tries_made_at_the_same_moment_count_before_any_is_looked_at() -> None:
-    assert [passwords.may_try("sign:1") for _ in range(7)] == [True] * 5 + [False] * 2
-    passwords.came_in("sign:1")
-    assert passwords.may_try("sign:1")
+    limit = attempts.Limit("sign:1", 5)
+    for _ in range(5):
+        limit.take()
+    with pytest.raises(attempts.TooManyAttempts):
+        limit.take()
+    limit.reset()
+    limit.take()
 
 
 def test_what_is_deprecated_stays_so_when_its_record_is_mended(approved: Integration, ann: Person, sign: Sign) -> None:

@@ -1,0 +1,51 @@
+"""Pages that consist of one form and call one service."""
+
+from collections.abc import Callable
+from http import HTTPStatus
+from typing import Any
+
+from django import forms
+from django.conf import settings
+from django.http import HttpRequest, HttpResponse
+from django.shortcuts import render
+from django.utils.cache import add_never_cache_headers
+
+from console.forms import put_problems
+from registry.errors import DomainError, Invalid
+from registry.services.accounts.attempts import TooManyAttempts
+
+Given = dict[str, Any]
+
+
+def answer(
+    request: HttpRequest,
+    template: str,
+    form_class: Callable[..., forms.Form],
+    submit: Callable[[Given], HttpResponse],
+    context: Callable[[], dict[str, Any]] = dict,
+    *,
+    refused_status: int = HTTPStatus.BAD_REQUEST,
+) -> HttpResponse:
+    """Call `submit` with a valid form. Otherwise, or if it refuses, show the form with the reasons."""
+    form = form_class(request.POST if request.method == "POST" else None)
+    response, wait_seconds = None, 0
+    try:
+        response = submit(form.cleaned_data) if form.is_valid() else None
+    except Invalid as refused:
+        put_problems(form, refused)
+    except DomainError as refused:
+        form.add_error(None, f"{refused.message} {refused.fix}")
+        wait_seconds = refused.wait_seconds if isinstance(refused, TooManyAttempts) else 0
+    if response is None:
+        shown = {"form": form, "provider": provider_name(), **context()}
+        response = render(request, template, shown, status=refused_status if form.errors else HTTPStatus.OK)
+    if wait_seconds:
+        response.status_code = HTTPStatus.TOO_MANY_REQUESTS
+        response["Retry-After"] = wait_seconds
+    add_never_cache_headers(response)
+    return response
+
+
+def provider_name() -> str:
+    """Return the name of the identity provider, or "" without single sign-on."""
+    return settings.OIDC_NAME if settings.OIDC_ISSUER else ""

@@ -1,0 +1,116 @@
+"""Talks to the OpenID Connect provider through django-allauth. Imported on first use, to keep start-up short."""
+
+import logging
+import secrets
+from collections.abc import Iterator
+from contextlib import contextmanager
+from datetime import datetime
+from typing import Any
+from urllib.parse import urlencode
+
+from allauth.socialaccount.models import SocialApp
+from allauth.socialaccount.providers.oauth2.client import OAuth2Error
+from allauth.socialaccount.providers.openid_connect.provider import OpenIDConnectProvider
+from allauth.socialaccount.providers.openid_connect.views import OpenIDConnectOAuth2Adapter
+from django.conf import settings
+from django.core.exceptions import PermissionDenied
+from django.http import HttpRequest
+from django.urls import reverse
+from django.utils import timezone
+from redis.exceptions import RedisError
+
+from registry.errors import NotAllowed
+from registry.services.accounts.single_sign_on import Identity
+
+log = logging.getLogger(__name__)
+
+ONLY_FROM_ID_TOKEN = ("auth_time", "amr", "acr")
+
+
+class Provider(OpenIDConnectProvider):  # type: ignore[misc]
+    """The provider that the OIDC_ settings describe."""
+
+    def __init__(self, request: HttpRequest) -> None:
+        app = SocialApp(
+            provider=self.id,
+            provider_id="sso",
+            name=settings.OIDC_NAME,
+            client_id=settings.OIDC_CLIENT_ID,
+            secret=settings.OIDC_CLIENT_SECRET,
+            settings={
+                "server_url": settings.OIDC_ISSUER.rstrip("/"),
+                "scope": ["openid", *settings.OIDC_SCOPES],
+                "oauth_pkce_enabled": True,
+            },
+        )
+        super().__init__(request, app=app)
+
+    def get_oauth2_adapter(self, request: HttpRequest) -> "Adapter":
+        return Adapter(request, self.app.provider_id)
+
+
+class Adapter(OpenIDConnectOAuth2Adapter):  # type: ignore[misc]
+    def get_provider(self) -> Provider:
+        return Provider(self.request)
+
+    def get_callback_url(self, request: HttpRequest, app: Any) -> str:
+        return request.build_absolute_uri(reverse("sso-callback"))
+
+
+def authorization_url(request: HttpRequest, errand: dict[str, Any], *, fresh: bool) -> str:
+    """Return where the user authenticates. With `fresh`, an existing session at the provider doesn't count."""
+    nonce = secrets.token_urlsafe()
+    params = {"nonce": nonce} | ({"max_age": "0", "prompt": "login"} if fresh else {})
+    data = errand | {"nonce": nonce, "requested_at": timezone.now().isoformat()}
+    with _failures_explained():
+        return str(Provider(request).redirect(request, "login", data=data, auth_params=params)["Location"])
+
+
+def take_state(request: HttpRequest) -> dict[str, Any]:
+    """Return what was stored when this browser left for the provider, with the errand as "data". Works once."""
+    try:
+        return dict(Provider(request).unstash_redirect_state(request, request.GET.get("state", "")))
+    except PermissionDenied:
+        raise NotAllowed("This sign-in has expired or was started in another browser.", "Try again.") from None
+
+
+def redeem(request: HttpRequest, state: dict[str, Any]) -> tuple[Identity, str]:
+    """Exchange the provider's code for the user's identity and the ID token."""
+    if "code" not in request.GET:
+        log.warning("the identity provider refused a sign-in: %.100s", request.GET.get("error"))
+        raise NotAllowed("The sign-in was cancelled or refused at your identity provider.", "Try again.")
+    provider = Provider(request)
+    adapter, app = provider.get_oauth2_adapter(request), provider.app
+    with _failures_explained():
+        client = adapter.get_client(request, app)
+        tokens = adapter.get_access_token_data(request, app, client, pkce_code_verifier=state["pkce_code_verifier"])
+        said = adapter.complete_login(request, app, adapter.parse_token(tokens), response=tokens).account.extra_data
+        claims, profile = said["id_token"], said["userinfo"]
+        expected = (settings.OIDC_ISSUER.rstrip("/"), state["data"]["nonce"], profile["sub"])
+        if (claims["iss"].rstrip("/"), claims["nonce"], claims["sub"]) != expected:
+            raise OAuth2Error("the ID token has another issuer, nonce or subject")
+    claims = {name: value for name, value in profile.items() if name not in ONLY_FROM_ID_TOKEN} | claims
+    return Identity(claims, datetime.fromisoformat(state["data"]["requested_at"])), tokens["id_token"]
+
+
+def sign_out_url(request: HttpRequest, id_token: str) -> str:
+    """Return where the user ends their session at the provider, or "" if it has no such page."""
+    with _failures_explained():
+        endpoint = Provider(request).get_oauth2_adapter(request).openid_config.get("end_session_endpoint")
+    params = {
+        "client_id": settings.OIDC_CLIENT_ID,
+        "id_token_hint": id_token,
+        "post_logout_redirect_uri": request.build_absolute_uri(reverse("sign-in")),
+    }
+    return f"{endpoint}{'&' if '?' in endpoint else '?'}{urlencode(params)}" if endpoint else ""
+
+
+@contextmanager
+def _failures_explained() -> Iterator[None]:
+    try:
+        yield
+    except (OAuth2Error, OSError, KeyError, ValueError, RedisError):
+        log.exception("single sign-on failed")
+        raise NotAllowed(
+            "Single sign-on is not working at the moment.", "Try again later. The operator finds the reason in the log."
+        ) from None

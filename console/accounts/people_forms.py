@@ -1,0 +1,69 @@
+"""The forms with which administrators invite users and set their access."""
+
+import re
+from typing import Any
+
+from django import forms
+from django.contrib.auth.models import Group
+from django.utils.text import capfirst
+
+from registry.models import Team
+from registry.services.accounts.people import Access
+
+MAX_CHECKBOXES = 60
+ROLES = {
+    "administrators": "Administrator: manages people, the catalogue and service tokens",
+    "approvers": "Approver: approves, releases and rolls back",
+    "architects": "Architect: writes the design records of their teams",
+    "auditors": "Auditor: reads everything and changes nothing",
+    "lead-architects": "Lead architect: writes all design records",
+    "on-call": "On call: overrides settings and redrives dead letters",
+}
+
+
+class TeamNamesField(forms.CharField):
+    """Teams by their short names, if there are too many for checkboxes."""
+
+    def prepare_value(self, value: Any) -> Any:
+        return ", ".join(value) if isinstance(value, list) else value
+
+    def clean(self, value: Any) -> list[str]:
+        names = re.findall(r"[^,\s]+", super().clean(value).lower())
+        if unknown := set(names) - set(Team.objects.filter(slug__in=names).values_list("slug", flat=True)):
+            raise forms.ValidationError(f"Unknown teams: {', '.join(sorted(unknown))}.")
+        return names
+
+
+class AccessForm(forms.Form):
+    def __init__(self, *args: Any, **named: Any) -> None:
+        super().__init__(*args, **named)
+        roles = Group.objects.order_by("name").values_list("name", flat=True)
+        self.fields["roles"] = _checkboxes("Roles", [(each, ROLES.get(each) or str(capfirst(each))) for each in roles])
+        teams = list(Team.objects.values_list("slug", "name")[: MAX_CHECKBOXES + 1])
+        for name, label in (("teams", "Member of"), ("leads", "Lead of")):
+            if len(teams) > MAX_CHECKBOXES:
+                self.fields[name] = TeamNamesField(label=label, required=False, help_text="Short names, with commas.")
+            elif teams:
+                self.fields[name] = _checkboxes(label, teams)
+        self.fields["is_external"] = forms.BooleanField(
+            label="External", required=False, help_text="Sees only the integrations of their own teams."
+        )
+
+
+class InvitationForm(AccessForm):
+    name = forms.CharField(label="Full name", max_length=150, help_text="Shown on signatures.")
+    email = forms.EmailField(label="E-mail address", max_length=254)
+    username = forms.CharField(max_length=150, widget=forms.TextInput(attrs={"autocomplete": "off"}))
+
+
+def access_in(given: dict[str, Any]) -> Access:
+    roles, teams, leads = (frozenset(given.get(name, ())) for name in ("roles", "teams", "leads"))
+    return Access(roles, teams, leads, given["is_external"])
+
+
+def initial(access: Access) -> dict[str, Any]:
+    return {"roles": sorted(access.roles), **access.for_log()}
+
+
+def _checkboxes(label: str, choices: list[tuple[str, str]]) -> forms.Field:
+    return forms.MultipleChoiceField(label=label, choices=choices, required=False, widget=forms.CheckboxSelectMultiple)

@@ -1,0 +1,133 @@
+"""Signing in with a password or a passkey. The session only begins after the second factor and a required change of
+the password, so no other page has to check for them.
+"""
+
+import json
+import time
+from collections.abc import Iterator
+from contextlib import contextmanager
+from http import HTTPStatus
+
+from django.contrib.auth.views import redirect_to_login
+from django.http import HttpRequest, HttpResponse, HttpResponseRedirect
+from django.shortcuts import redirect
+
+from console.accounts import form_pages, session
+from console.accounts.form_pages import Given
+from console.accounts.sign_in_forms import CodeForm, NewPasswordForm, PasskeyForm, SignInForm
+from registry.errors import NotAllowed
+from registry.models import Passkey, Person, SignIn
+from registry.services.accounts import attempts, passkeys, passwords, second_factors
+
+PENDING, CHALLENGE = "pending_sign_in", "passkey_to_sign_in"
+MAX_PENDING_SECONDS = 10 * 60
+
+
+def sign_in(request: HttpRequest) -> HttpResponse:
+    next_page = session.next_page(request)
+    if request.user.is_authenticated:
+        return HttpResponseRedirect(next_page)
+
+    def submit(given: Given) -> HttpResponse:
+        with _blocks_counted():
+            person = passwords.authenticate(given["username"], given["password"])
+        if second_factors.has_any(person):
+            return _continue_at("sign-in-code", request, person, SignIn.Method.SECOND_FACTOR, next_page)
+        return _finish(request, person, SignIn.Method.PASSWORD, next_page)
+
+    template = "registration/sign_in.html"
+    return form_pages.answer(
+        request, template, SignInForm, submit, lambda: {"next": next_page}, refused_status=HTTPStatus.OK
+    )
+
+
+def code(request: HttpRequest) -> HttpResponse:
+    person = _waiting_at("sign-in-code", request)
+    if person is None:
+        return redirect("sign-in")
+    next_page = request.session[PENDING]["next"]
+
+    def submit(given: Given) -> HttpResponse:
+        with _blocks_counted():
+            second_factors.check_code(person, given["code"])
+        return _finish(request, person, SignIn.Method.SECOND_FACTOR, next_page)
+
+    def context() -> Given:
+        return {"next": next_page, "has_passkey": Passkey.objects.filter(person=person).exists()}
+
+    return form_pages.answer(request, "registration/code.html", CodeForm, submit, context)
+
+
+def passkey(request: HttpRequest) -> HttpResponse:
+    site = session.site(request)
+
+    def submit(given: Given) -> HttpResponse:
+        with _blocks_counted():
+            person = passkeys.authenticate(site, request.session.pop(CHALLENGE, {}), given["answer"])
+        return _finish(request, person, SignIn.Method.PASSKEY, session.next_page(request))
+
+    def context() -> Given:
+        options, request.session[CHALLENGE] = passkeys.challenge_to_sign_in(site)
+        return {"passkey_options": json.dumps(options)}
+
+    return form_pages.answer(request, "registration/passkey.html", PasskeyForm, submit, context)
+
+
+def new_password(request: HttpRequest) -> HttpResponse:
+    """Replace a password that someone else has set."""
+    person = _waiting_at("sign-in-new-password", request)
+    if person is None:
+        return redirect("sign-in")
+    pending = request.session[PENDING]
+
+    def submit(given: Given) -> HttpResponse:
+        return _finish(request, passwords.change(given["new_password"], by=person), pending["method"], pending["next"])
+
+    shown = {"person": person, "is_required": True}
+    return form_pages.answer(request, "registration/new_password.html", NewPasswordForm, submit, lambda: shown)
+
+
+def admin_sign_in(request: HttpRequest) -> HttpResponse:
+    """Replace the sign-in page of Django's admin, which has neither second factors nor limits."""
+    if request.user.is_authenticated and not request.user.is_staff:
+        raise NotAllowed("Only staff can open the administration.", "Ask an administrator.")
+    return redirect_to_login(session.next_page(request, default="admin:index"))
+
+
+def _finish(request: HttpRequest, person: Person, method: str, next_page: str) -> HttpResponse:
+    if person.must_change_password:
+        return _continue_at("sign-in-new-password", request, person, method, next_page)
+    session.begin(request, person, method)
+    return HttpResponseRedirect(next_page)
+
+
+def _continue_at(step: str, request: HttpRequest, person: Person, method: str, next_page: str) -> HttpResponse:
+    request.session.flush()
+    request.session[PENDING] = {
+        "step": step,
+        "person": person.pk,
+        "password": person.get_session_auth_hash(),
+        "method": method,
+        "next": next_page,
+        "expires_at": time.time() + MAX_PENDING_SECONDS,
+    }
+    return redirect(step)
+
+
+def _waiting_at(step: str, request: HttpRequest) -> Person | None:
+    """Return the user who has passed the steps before this one, unless their password has changed since."""
+    pending = request.session.get(PENDING)
+    if not pending or pending["step"] != step or pending["expires_at"] < time.time():
+        return None
+    person = Person.objects.filter(pk=pending["person"], is_active=True).first()
+    return person if person and person.get_session_auth_hash() == pending["password"] else None
+
+
+@contextmanager
+def _blocks_counted() -> Iterator[None]:
+    """Blocked attempts are only counted in the metric, so that they can't fill the audit log."""
+    try:
+        yield
+    except attempts.TooManyAttempts:
+        attempts.FAILURES.labels("blocked").inc()
+        raise

@@ -1,0 +1,134 @@
+"""Sends users to the identity provider and receives them back: to sign in, to connect an account, or to sign."""
+
+from dataclasses import dataclass
+from datetime import datetime
+from typing import Any
+
+from django.conf import settings
+from django.contrib import auth, messages
+from django.http import Http404, HttpRequest, HttpResponse, HttpResponseRedirect
+from django.shortcuts import render
+from django.urls import reverse
+from django.views.decorators.cache import never_cache
+from django.views.decorators.http import require_GET, require_POST
+
+from console.accounts import session
+from console.people import signed_in
+from registry.errors import DomainError, NotAllowed
+from registry.models import Person, SignIn
+from registry.services.accounts import attempts, single_sign_on
+from registry.services.accounts.single_sign_on import Identity
+
+ID_TOKEN, CONFIRMATION = "sso_id_token", "sso_confirmation"
+
+
+@dataclass(frozen=True, slots=True)
+class Confirmation:
+    """A form, and who authenticated at the provider after it was sent."""
+
+    form: dict[str, str]
+    identity: Identity
+
+
+@never_cache
+@require_GET
+def start(request: HttpRequest) -> HttpResponse:
+    try:
+        return HttpResponseRedirect(_provider_url(request, {"next": session.next_page(request)}, fresh=False))
+    except NotAllowed as refused:
+        return _refused(request, refused, reverse("sign-in"))
+
+
+def connect(request: HttpRequest, *, invitation: str = "") -> HttpResponse:
+    """Connect the invited account, or else that of the signed-in user, to whoever authenticates now."""
+    errand = {"invitation": invitation} if invitation else {"connect": True, "next": reverse("security")}
+    return _leave(request, _provider_url(request, errand, fresh=True))
+
+
+def confirm(request: HttpRequest, form: dict[str, str]) -> HttpResponse:
+    """Have the user authenticate again, and return to this address, where `take_confirmation` has the result."""
+    return _leave(request, _provider_url(request, {"form": form, "next": request.path}, fresh=True))
+
+
+def take_confirmation(request: HttpRequest) -> Confirmation | None:
+    """Return the confirmation for this address. Each is used once."""
+    if request.method != "GET" or request.session.get(CONFIRMATION, {}).get("next") != request.path:
+        return None
+    kept = request.session.pop(CONFIRMATION)
+    return Confirmation(kept["form"], Identity(kept["claims"], datetime.fromisoformat(kept["requested_at"])))
+
+
+@never_cache
+@require_GET
+def callback(request: HttpRequest) -> HttpResponse:
+    _require_provider()
+    from console.accounts import openid_connect
+
+    back = reverse("home")
+    try:
+        state = openid_connect.take_state(request)
+        errand = state["data"]
+        back = errand.get("next", back)
+        identity, id_token = openid_connect.redeem(request, state)
+        if "form" in errand:
+            request.session[CONFIRMATION] = errand | {"claims": identity.claims}
+        else:
+            session.begin(request, _person(request, errand, identity), SignIn.Method.SSO)
+            request.session[ID_TOKEN] = id_token
+    except DomainError as refused:
+        return _refused(request, refused, back)
+    return HttpResponseRedirect(back)
+
+
+@never_cache
+@require_POST
+def sign_out(request: HttpRequest) -> HttpResponse:
+    """End the session, and then the one at the provider if the user came from there."""
+    id_token = request.session.get(ID_TOKEN)
+    auth.logout(request)
+    if id_token and settings.OIDC_ISSUER:
+        from console.accounts import openid_connect
+
+        try:
+            if url := openid_connect.sign_out_url(request, id_token):
+                return _leave(request, url)
+        except NotAllowed:
+            messages.warning(request, "You are signed out here, but your identity provider could not be reached.")
+    return HttpResponseRedirect(session.next_page(request, default="sign-in"))
+
+
+def _person(request: HttpRequest, errand: dict[str, Any], identity: Identity) -> Person:
+    if "invitation" in errand:
+        return single_sign_on.accept_invitation(errand["invitation"], identity)
+    if "connect" in errand and request.user.is_authenticated:
+        return single_sign_on.connect(identity, by=signed_in(request))
+    try:
+        return single_sign_on.authenticate(identity)
+    except NotAllowed:
+        attempts.failed(single_sign_on.owner(identity), "sso")
+        raise
+
+
+def _provider_url(request: HttpRequest, errand: dict[str, Any], *, fresh: bool) -> str:
+    _require_provider()
+    from console.accounts import openid_connect
+
+    return openid_connect.authorization_url(request, errand, fresh=fresh)
+
+
+def _require_provider() -> None:
+    if not settings.OIDC_ISSUER:
+        raise Http404("single sign-on is not set up")
+
+
+def _leave(request: HttpRequest, url: str) -> HttpResponse:
+    """Continue at the provider. The content security policy doesn't let a form redirect to another site."""
+    response = render(request, "registration/leaving.html", {"url": url})
+    response["Refresh"] = f"0; url={url}"
+    response["Cache-Control"] = "no-store"
+    return response
+
+
+def _refused(request: HttpRequest, refused: DomainError, back: str) -> HttpResponse:
+    messages.error(request, f"{refused.message} {refused.fix}")
+    return HttpResponseRedirect(back)

@@ -1,0 +1,28 @@
+"""Creates the first administrator of a new installation."""
+
+from typing import Any
+
+from django.conf import settings
+from django.core.management.base import BaseCommand, CommandError, CommandParser
+
+from registry.errors import Invalid
+from registry.services.accounts import links, people
+
+
+class Command(BaseCommand):
+    help = "Create an administrator, and print the link with which they choose a password or use single sign-on."
+
+    def add_arguments(self, parser: CommandParser) -> None:
+        parser.add_argument("username")
+        parser.add_argument("--email", default="", help="for notifications and for resetting the password")
+        parser.add_argument("--name", default="", help="the full name, as shown on signatures")
+
+    def handle(self, *args: Any, **options: Any) -> None:
+        username = options["username"]
+        try:
+            url = people.create_administrator(username=username, name=options["name"], email=options["email"])
+        except Invalid as refused:
+            raise CommandError(f"{refused.message}. {refused.fix}".strip()) from None
+        what = "this link" if settings.PUBLIC_URL else "this path of the registry"
+        self.stdout.write(f"{username} is an administrator. Open {what} within {links.INVITATION.lifetime.days} days:")
+        self.stdout.write(url)

@@ -1,0 +1,46 @@
+"""The links in invitations and in e-mails that reset a password. Each works until the password changes."""
+
+from dataclasses import dataclass
+from datetime import timedelta
+
+from django.conf import settings
+from django.core import signing
+from django.utils.crypto import constant_time_compare, salted_hmac
+
+from registry.errors import NotAllowed
+from registry.models import Person
+from registry.services import locks
+
+
+@dataclass(frozen=True, slots=True)
+class Link:
+    """A kind of link."""
+
+    path: str
+    lifetime: timedelta
+    fix: str
+
+    def url(self, person: Person) -> str:
+        token = signing.dumps([person.pk, _state(person)], salt=self.path)
+        # In the query, because the request log contains paths.
+        return f"{settings.PUBLIC_URL.rstrip('/')}{self.path}?token={token}"
+
+    def owner(self, token: str, *, lock: bool = False) -> Person:
+        """Return the user that the link was sent to. Raises NotAllowed if it doesn't work any more."""
+        refused = NotAllowed("This link has expired or was already used.", self.fix)
+        try:
+            key, state = signing.loads(token, salt=self.path, max_age=self.lifetime)
+        except signing.BadSignature:
+            raise refused from None
+        person = (locks.people([key]) if lock else Person.objects.in_bulk([key])).get(key)
+        if person is None or not person.is_active or not constant_time_compare(state, _state(person)):
+            raise refused
+        return person
+
+
+INVITATION = Link("/sign-in/invitation/", timedelta(days=7), "Ask an administrator for a new invitation.")
+RESET = Link("/sign-in/reset/", timedelta(hours=1), "Request a new link on the sign-in page.")
+
+
+def _state(person: Person) -> str:
+    return salted_hmac("links", f"{person.password} {person.email}", algorithm="sha256").hexdigest()[:32]

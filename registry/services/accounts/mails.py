@@ -1,0 +1,36 @@
+"""E-mails about a user's account. They are sent even if the user has turned notifications off."""
+
+from registry.models import Person
+from registry.services import outbox
+from registry.services.accounts import links
+
+
+def invitation(person: Person, *, by: Person) -> None:
+    _send(
+        person,
+        "Set up your account",
+        f"{by.name} invites you to the integration registry. Your username is {person.username}.",
+        f"Set up your account within {links.INVITATION.lifetime.days} days:",
+        links.INVITATION.url(person),
+    )
+
+
+def reset(person: Person) -> None:
+    _send(
+        person,
+        "Reset your password",
+        f"Choose a new password for {person.username} within one hour:",
+        links.RESET.url(person),
+        "If you didn't request this, ignore this e-mail.",
+    )
+
+
+def changed(person: Person, what: str) -> None:
+    """Tell the user about a change in how they sign in, so that they notice if someone else made it."""
+    _send(person, what, f"{what} for your account {person}.", "If you didn't expect this, tell an administrator now.")
+
+
+def _send(person: Person, subject: str, *paragraphs: str) -> None:
+    if person.email:
+        text = "\n\n".join((f"Hello {person.name},", *paragraphs))
+        outbox.put_secret_mail(to=person.email, subject=f"Integration registry: {subject}", text=f"{text}\n")

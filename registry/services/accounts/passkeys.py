@@ -1,0 +1,112 @@
+"""Registers passkeys and checks them at sign-in (WebAuthn). fido2 is imported on first use, to keep start-up short."""
+
+import json
+import struct
+from typing import TYPE_CHECKING, Any
+from urllib.parse import urlsplit
+
+from django.db import transaction
+from django.utils import timezone
+
+from registry.errors import NotAllowed
+from registry.models import Passkey, Person
+from registry.services import locks
+from registry.services.accounts import attempts, passwords, second_factors
+from registry.services.text import Reading
+
+if TYPE_CHECKING:
+    from fido2.server import Fido2Server
+    from fido2.webauthn import AttestedCredentialData
+
+Challenge = tuple[dict[str, Any], dict[str, Any]]
+"""The options for the browser, and the state that the server keeps until the browser answers."""
+MAX_ID_BYTES = 1_023
+UNREADABLE = (ValueError, TypeError, LookupError, AttributeError, RecursionError, NotImplementedError, struct.error)
+"""What fido2 raises for answers that are wrong or malformed."""
+
+
+def challenge_to_add(site: str, *, by: Person) -> Challenge:
+    from fido2.webauthn import PublicKeyCredentialUserEntity, ResidentKeyRequirement, UserVerificationRequirement
+
+    options, state = _server(site).register_begin(
+        PublicKeyCredentialUserEntity(id=str(by.pk).encode(), name=by.username, display_name=by.name),
+        credentials=[_credential(each) for each in Passkey.objects.filter(person=by)],
+        resident_key_requirement=ResidentKeyRequirement.REQUIRED,
+        user_verification=UserVerificationRequirement.REQUIRED,
+    )
+    return dict(options), state
+
+
+@transaction.atomic
+def add(site: str, state: dict[str, Any], answer: str, *, name: str, by: Person) -> list[str]:
+    """Store the passkey from the browser's answer. Return any new recovery codes."""
+    reading = Reading()
+    name = reading.line("name", name, max_length=100)
+    reading.done()
+    try:
+        proof = _server(site).register_complete(state, json.loads(answer))
+    except UNREADABLE:
+        raise _refusal() from None
+    locks.people([by.pk])
+    made = proof.credential_data
+    if made is None or len(made.credential_id) > MAX_ID_BYTES:
+        raise _refusal()
+    details = {"person": by, "name": name, "credential": bytes(made), "counter": proof.counter}
+    _, is_new = Passkey.objects.get_or_create(credential_id=made.credential_id, defaults=details)
+    if not is_new:
+        raise _refusal()
+    return second_factors.added(name, by=by)
+
+
+def challenge_to_sign_in(site: str) -> Challenge:
+    """The device has to ask for a PIN or fingerprint, so a passkey is two factors by itself."""
+    from fido2.webauthn import UserVerificationRequirement
+
+    options, state = _server(site).authenticate_begin(user_verification=UserVerificationRequirement.REQUIRED)
+    return dict(options), state
+
+
+def authenticate(site: str, state: dict[str, Any], answer: str) -> Person:
+    """Return the user whose passkey has signed the challenge."""
+    limit = passwords.address_limit()
+    limit.take()
+    try:
+        person = _owner(site, state, answer)
+    except (*UNREADABLE, Passkey.DoesNotExist):
+        attempts.failed(None, "passkey")
+        raise _refusal() from None
+    limit.give_back()
+    return person
+
+
+@transaction.atomic
+def _owner(site: str, state: dict[str, Any], answer: str) -> Person:
+    from fido2.webauthn import AuthenticationResponse
+
+    given = AuthenticationResponse.from_dict(json.loads(answer))
+    passkey = Passkey.objects.select_for_update(of=("self",)).get(credential_id=given.raw_id, person__is_active=True)
+    _server(site).authenticate_complete(state, [_credential(passkey)], given)
+    counter = given.response.authenticator_data.counter
+    if passkey.counter and counter <= passkey.counter:
+        raise ValueError("the counter went back, so the key may have been copied")
+    passkey.counter, passkey.last_used_at = counter, timezone.now()
+    passkey.save(update_fields=("counter", "last_used_at"))
+    return passkey.person
+
+
+def _server(site: str) -> "Fido2Server":
+    from fido2.server import Fido2Server, reject_cross_origin
+    from fido2.webauthn import PublicKeyCredentialRpEntity
+
+    party = PublicKeyCredentialRpEntity(name="Integration registry", id=urlsplit(site).hostname)
+    return Fido2Server(party, verify_origin=lambda origin: origin == site, verify_top_origin=reject_cross_origin)
+
+
+def _credential(passkey: Passkey) -> "AttestedCredentialData":
+    from fido2.webauthn import AttestedCredentialData
+
+    return AttestedCredentialData(bytes(passkey.credential))
+
+
+def _refusal() -> NotAllowed:
+    return NotAllowed("This passkey was not accepted.", "Try again, or use another one.")

@@ -1,0 +1,185 @@
+"""Invites and deactivates users, and changes their roles and teams."""
+
+from dataclasses import dataclass
+from typing import Any
+
+from allauth.socialaccount.models import SocialAccount
+from django.conf import settings
+from django.contrib.auth.models import Group
+from django.core.exceptions import ValidationError
+from django.db import IntegrityError, transaction
+
+from registry import permissions
+from registry.errors import Conflict, Invalid, NotAllowed
+from registry.models import Membership, Person, Team
+from registry.record.findings import Problem
+from registry.services import locks
+from registry.services.accounts import links, mails, second_factors, sessions
+from registry.services.audit import events
+from registry.services.notifications import notices
+from registry.services.text import Reading
+
+ADMINISTRATORS = "administrators"
+
+
+@dataclass(frozen=True, slots=True)
+class Access:
+    """The roles of a user by name, and their teams by slug. A lead is also a member."""
+
+    roles: frozenset[str] = frozenset()
+    teams: frozenset[str] = frozenset()
+    leads: frozenset[str] = frozenset()
+    is_external: bool = False
+
+    def for_log(self) -> dict[str, Any]:
+        listed = {"groups": sorted(self.roles), "teams": sorted(self.teams), "leads": sorted(self.leads)}
+        return {**listed, "is_external": self.is_external}
+
+
+def access_of(person: Person) -> Access:
+    teams = dict(person.memberships.values_list("team__slug", "is_lead"))
+    roles = frozenset(person.groups.values_list("name", flat=True))
+    return Access(roles, frozenset(teams), frozenset(slug for slug in teams if teams[slug]), person.is_external)
+
+
+@transaction.atomic
+def invite(*, username: str, name: str, email: str, access: Access, by: Person) -> Person:
+    """Create an account without a password, and send its user a link to set it up."""
+    permissions.require_people_manager(by)
+    _require_reachable(email)
+    person = create(username=username, name=name, email=email)
+    data = {"email": person.email, "after": grant(person, access).for_log()}
+    events.record("person.invited", by=by, subject=f"person/{person}", data=data)
+    mails.invitation(person, by=by)
+    return person
+
+
+@transaction.atomic
+def create_administrator(*, username: str, name: str, email: str) -> str:
+    """Create an administrator, and return the link to set the account up. Can be repeated until the link is used."""
+    person = Person.objects.filter(username=username, email=email, is_superuser=True, last_login=None).first()
+    if person is None or person.has_usable_password():
+        person = create(username=username, name=name, email=email)
+    person.set_unusable_password()
+    person.is_staff = person.is_superuser = True
+    person.save()
+    after = grant(person, Access(roles=frozenset({ADMINISTRATORS}))).for_log() | {"is_superuser": True}
+    events.record("person.invited", by=None, subject=f"person/{person}", data={"email": email, "after": after})
+    return links.INVITATION.url(person)
+
+
+@transaction.atomic
+def change_access(person: Person, access: Access, *, by: Person) -> None:
+    person = _locked(person, by=by)
+    before, after = access_of(person), grant(person, access)
+    held = permissions.held(person)
+    if person == by and ("manage_catalog" not in held or "audit" in held):
+        raise NotAllowed("You can't remove your own right to manage people.", "Ask another administrator.")
+    record_change(person, before, after, by=by)
+
+
+@transaction.atomic
+def set_active(person: Person, *, is_active: bool, by: Person) -> None:
+    """Deactivate a user, which stops their sessions and personal tokens, or reactivate them."""
+    person = _locked_other(person, by=by)
+    if person.is_active == is_active:
+        return
+    person.is_active = is_active
+    person.save(update_fields=("is_active",))
+    sessions.end_all(person)
+    events.record("person.reactivated" if is_active else "person.deactivated", by=by, subject=f"person/{person}")
+
+
+@transaction.atomic
+def invite_again(person: Person, *, by: Person) -> None:
+    """Remove all the user's ways to sign in, and send a new invitation. The administrator never sees its link."""
+    person = _locked_other(person, by=by)
+    _require_reachable(person.email)
+    if not person.is_active:
+        raise Conflict("This account is deactivated.", "Reactivate it first.")
+    remove_credentials(person)
+    events.record("person.invited_again", by=by, subject=f"person/{person}", data={"email": person.email})
+    mails.invitation(person, by=by)
+
+
+# --- steps of the services above and of single sign-on, which check the permission and record the event -----------
+
+
+def create(*, username: str, name: str, email: str) -> Person:
+    reading = Reading()
+    first, _, last = reading.line("name", name, max_length=150, required=False).partition(" ")
+    reading.done()
+    person = Person(username=Person.normalize_username(username), first_name=first, last_name=last, email=email)
+    person.set_unusable_password()
+    try:
+        person.clean_fields()
+    except ValidationError as refused:
+        wrong = refused.message_dict.items()
+        raise Invalid(Problem(field, said[0].removesuffix(".")) for field, said in wrong) from None
+    taken = Invalid([Problem("username", "this username is taken", "Choose another one.")])
+    if Person.objects.filter(username__iexact=person.username).exists():
+        raise taken
+    try:
+        person.save()
+    except IntegrityError:
+        raise taken from None
+    return person
+
+
+def grant(person: Person, access: Access) -> Access:
+    """Give a locked user exactly this access, except for roles and teams that don't exist. Return the result."""
+    before = access_of(person)
+    if access == before:
+        return before
+    person.is_external = access.is_external
+    if ADMINISTRATORS in before.roles ^ access.roles:
+        # The menu shows the settings to staff. A superuser could give themselves the role back.
+        person.is_staff = ADMINISTRATORS in access.roles
+        person.is_superuser &= person.is_staff
+    person.save(update_fields=("is_external", "is_staff", "is_superuser"))
+    person.groups.set(Group.objects.filter(name__in=access.roles))
+    person.memberships.all().delete()
+    Membership.objects.bulk_create(
+        Membership(team=team, person=person, is_lead=team.slug in access.leads)
+        for team in Team.objects.filter(slug__in=access.teams | access.leads)
+    )
+    after = access_of(person)
+    if after != before:
+        notices.now_asked([person])
+    return after
+
+
+def record_change(person: Person, before: Access, after: Access, *, by: Person | None) -> None:
+    if before != after:
+        data = {"before": before.for_log(), "after": after.for_log()}
+        events.record("person.changed", by=by, subject=f"person/{person}", data=data)
+
+
+def remove_credentials(person: Person) -> None:
+    """Remove the password, second factors, single sign-on and sessions of a locked user. Their links stop working."""
+    person.set_unusable_password()
+    person.must_change_password = False
+    person.save(update_fields=("password", "must_change_password"))
+    SocialAccount.objects.filter(user=person).delete()
+    second_factors.remove_all(person)
+    sessions.end_all(person)
+
+
+def _locked(person: Person, *, by: Person) -> Person:
+    # With both locked, two administrators can't remove each other at the same time.
+    held = locks.people([person.pk, by.pk])
+    permissions.require_people_manager(held[by.pk])
+    return held[person.pk]
+
+
+def _locked_other(person: Person, *, by: Person) -> Person:
+    if person == by:
+        raise NotAllowed("You can't do this to your own account.", "Ask another administrator.")
+    return _locked(person, by=by)
+
+
+def _require_reachable(email: str) -> None:
+    if not settings.PUBLIC_URL:
+        raise Conflict("Invitations need the address of the registry.", "Ask the operator to set PUBLIC_URL.")
+    if not email:
+        raise Conflict("This account has no e-mail address.", "Add one under Administration.")

@@ -1,0 +1,48 @@
+"""Lists and ends the browser sessions of a user."""
+
+from django.contrib.sessions.models import Session
+from django.db import transaction
+from django.db.models import Exists, OuterRef, QuerySet
+from django.utils import timezone
+
+from registry import origin
+from registry.models import Person, SignIn
+from registry.services.audit import events
+from registry.services.text import fitted
+
+
+def active(person: Person) -> QuerySet[SignIn]:
+    return SignIn.objects.filter(_is_active(), person=person)
+
+
+@transaction.atomic
+def started(*, by: Person, session_key: str, method: str, user_agent: str) -> None:
+    """Record a sign-in, and forget the user's sessions that have ended."""
+    SignIn.objects.filter(~_is_active(), person=by).delete()
+    details = {"person": by, "method": method, "ip": origin.current.get().ip, "user_agent": fitted(user_agent, 300)}
+    SignIn.objects.update_or_create(session_key=session_key, defaults=details)
+    events.record("person.signed_in", by=by, subject=f"person/{by}", data={"method": method})
+
+
+@transaction.atomic
+def end(chosen: QuerySet[SignIn], *, by: Person) -> int:
+    """End those of the chosen sessions that belong to the user, and return their number."""
+    count = _delete(chosen.filter(person=by))
+    if count:
+        events.record("person.sessions_ended", by=by, subject=f"person/{by}", data={"sessions": count})
+    return count
+
+
+def end_all(person: Person) -> None:
+    """Sign a user out everywhere, as part of a change that has its own event."""
+    _delete(SignIn.objects.filter(person=person))
+
+
+def _delete(chosen: QuerySet[SignIn]) -> int:
+    keys = list(chosen.values_list("session_key", flat=True))
+    SignIn.objects.filter(session_key__in=keys).delete()
+    return Session.objects.filter(pk__in=keys).delete()[0]
+
+
+def _is_active() -> Exists:
+    return Exists(Session.objects.filter(pk=OuterRef("session_key"), expire_date__gt=timezone.now()))

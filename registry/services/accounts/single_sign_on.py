@@ -1,0 +1,158 @@
+"""Turns what an OpenID Connect provider says about a user into an account, its access, and proof for a signature."""
+
+from collections.abc import Iterable
+from dataclasses import dataclass
+from datetime import UTC, datetime, timedelta
+from typing import Any
+
+from allauth.socialaccount.models import SocialAccount
+from django.conf import settings
+from django.db import transaction
+from django.utils import timezone
+
+from registry.errors import Conflict, Invalid, NotAllowed
+from registry.models import Person
+from registry.services import locks
+from registry.services.accounts import links, mails, people
+from registry.services.accounts.people import Access
+from registry.services.audit import events
+
+EVERYONE = "*"
+MAX_CLOCK_DIFFERENCE = timedelta(seconds=10)
+MAX_PROOF_AGE = timedelta(minutes=5)
+
+
+@dataclass(frozen=True, slots=True)
+class Identity:
+    """The verified claims of the provider, and when the registry asked for them."""
+
+    claims: dict[str, Any]
+    requested_at: datetime
+
+    @property
+    def key(self) -> dict[str, str]:
+        """Issuer and subject. Nothing else identifies a user, because names and addresses can be reassigned."""
+        return {"provider": self.claims["iss"], "uid": self.claims["sub"]}
+
+    @property
+    def groups(self) -> list[str]:
+        """The user's groups that OIDC_GROUPS names."""
+        given = (EVERYONE, *self.texts(settings.OIDC_GROUPS_CLAIM))
+        return [each for each in given if each in settings.OIDC_GROUPS]
+
+    def text(self, claim: str) -> str:
+        return next(iter(self.texts(claim)), "")
+
+    def texts(self, claim: str) -> list[str]:
+        value = self.claims.get(claim)
+        return [each for each in (value if isinstance(value, list) else [value]) if isinstance(each, str)]
+
+
+def owner(identity: Identity) -> Person | None:
+    return Person.objects.filter(pk__in=SocialAccount.objects.filter(**identity.key).values("user")).first()
+
+
+def authenticate(identity: Identity) -> Person:
+    """Return the user with their access updated. Members of a mapped group get an account at their first sign-in."""
+    with transaction.atomic():
+        account = SocialAccount.objects.filter(**identity.key).first()
+        if account is None:
+            return _create(identity)
+        person = locks.people([account.user_id])[account.user_id]
+        if not person.is_active:
+            raise NotAllowed("This account is deactivated.", "Ask an administrator.")
+        before = people.access_of(person)
+        people.record_change(person, before, people.grant(person, _updated(before, identity)), by=None)
+    # After the transaction, so that the lost roles are also gone for the user's tokens and other sessions.
+    if account.extra_data.get("needs_group"):
+        _require_group(identity)
+    return person
+
+
+@transaction.atomic
+def connect(identity: Identity, *, by: Person) -> Person:
+    """Switch a user's account to single sign-on. From now on, only the provider decides whether they can sign in."""
+    person = locks.people([by.pk])[by.pk]
+    people.remove_credentials(person)
+    _, is_new = SocialAccount.objects.get_or_create(**identity.key, defaults={"user": person})
+    if not is_new:
+        raise Conflict("This identity already belongs to another account.", "Sign in with it, or ask an administrator.")
+    before = people.access_of(person)
+    after = people.grant(person, _updated(before, identity))
+    data = {**_named(identity), "before": before.for_log(), "after": after.for_log()}
+    events.record("person.sso_connected", by=person, subject=f"person/{person}", data=data)
+    mails.changed(person, "Single sign-on was turned on")
+    return person
+
+
+@transaction.atomic
+def accept_invitation(token: str, identity: Identity) -> Person:
+    return connect(identity, by=links.INVITATION.owner(token, lock=True))
+
+
+def confirm(by: Person, identity: Identity) -> dict[str, Any]:
+    """Check that this user has just authenticated at the provider. Return what the signature records about it."""
+    if owner(identity) != by:
+        raise NotAllowed("You authenticated as someone else.", f"Try again as {by.name}.")
+    seconds = identity.claims.get("auth_time")
+    now = timezone.now()
+    earliest = max(identity.requested_at - MAX_CLOCK_DIFFERENCE, now - MAX_PROOF_AGE).timestamp()
+    if not isinstance(seconds, int | float) or not earliest <= seconds <= (now + MAX_CLOCK_DIFFERENCE).timestamp():
+        raise NotAllowed(
+            "Your identity provider did not confirm a new sign-in.",
+            "Try again. If this happens again, ask the operator to check the provider's clock and max_age support.",
+        )
+    authenticate(identity)
+    proof = {"method": "sso", **_named(identity), "authenticated_at": datetime.fromtimestamp(seconds, UTC).isoformat()}
+    return {**proof, "amr": identity.texts("amr"), "acr": identity.text("acr")}
+
+
+def _create(identity: Identity) -> Person:
+    _require_group(identity)
+    username = identity.text("preferred_username") or identity.text("email")
+    if Person.objects.filter(username__iexact=username.replace("\x00", "")).exists():
+        raise NotAllowed(
+            f"An account named {username} already exists.",
+            "Open your invitation, or sign in with your password and turn on single sign-on under Security.",
+        )
+    email = "" if identity.claims.get("email_verified") is False else identity.text("email")
+    try:
+        person = people.create(username=username, name=identity.text("name"), email=email)
+    except Invalid as refused:
+        raise NotAllowed(
+            f"Your identity provider sent no valid {refused.problems[0].path}.",
+            "Ask an administrator for an invitation.",
+        ) from None
+    SocialAccount.objects.create(**identity.key, user=person, extra_data={"needs_group": True})
+    data = {**_named(identity), "after": people.grant(person, _updated(Access(), identity)).for_log()}
+    events.record("person.added", by=None, subject=f"person/{person}", data=data)
+    return person
+
+
+def _require_group(identity: Identity) -> None:
+    if not identity.groups:
+        raise NotAllowed("None of your groups has access to the registry.", "Ask an administrator.")
+
+
+def _updated(before: Access, identity: Identity) -> Access:
+    """The provider decides about the roles and teams that OIDC_GROUPS names, and administrators about all others."""
+    managed, given = _mapped(settings.OIDC_GROUPS), _mapped(identity.groups)
+    teams = (before.teams - managed.teams) | given.teams
+    # A lead who was appointed in the registry stays one while they are in the team.
+    leads = ((before.leads - managed.leads) & teams) | given.leads
+    # Leaving the group of contractors must not open all records, so only an administrator removes this mark.
+    is_external = before.is_external or given.is_external
+    return Access((before.roles - managed.roles) | given.roles, teams, leads, is_external)
+
+
+def _mapped(groups: Iterable[str]) -> Access:
+    grants = {each for group in groups for each in settings.OIDC_GROUPS[group]}
+    roles, teams, leads = (
+        frozenset(each.removeprefix(kind) for each in grants if each.startswith(kind))
+        for kind in ("role:", "team:", "lead:")
+    )
+    return Access(roles, teams | leads, leads, "external" in grants)
+
+
+def _named(identity: Identity) -> dict[str, str]:
+    return {"issuer": identity.claims["iss"], "subject": identity.claims["sub"]}

@@ -1,0 +1,49 @@
+"""What users do to sign in."""
+
+import base64
+import re
+import time
+from typing import Any
+
+from cryptography.hazmat.primitives.hashes import SHA1
+from cryptography.hazmat.primitives.twofactor.totp import TOTP
+from django.core import mail
+from django.test import Client
+
+from registry.models import Event
+from registry.services import outbox
+
+NEW_PASSWORD = "plum-harbour-41"
+CHOSEN = {"new_password": NEW_PASSWORD, "repeated": NEW_PASSWORD}
+
+
+def sign_in(client: Client, username: str, password: str = "", **more: Any) -> Any:
+    return client.post("/sign-in/", {"username": username, "password": password or username}, **more)
+
+
+def is_signed_in(client: Client) -> bool:
+    return client.get("/notices/count/").status_code == 200
+
+
+def mailed_link() -> str:
+    """Deliver all e-mails, and return the path and query of the last link to a sign-in page."""
+    outbox.deliver()
+    return str(re.findall(r"/sign-in/\S+", " ".join(str(each.body) for each in mail.outbox))[-1])
+
+
+def app_code(secret: str, *, steps_ahead: int = 0) -> str:
+    generator = TOTP(base64.b32decode(secret.replace(" ", "")), 6, SHA1(), 30)
+    return generator.generate(time.time() + 30 * steps_ahead).decode()
+
+
+def add_app(client: Client, password: str) -> tuple[str, list[str]]:
+    """Add an authenticator app, and return its secret and the recovery codes."""
+    secret = client.get("/account/security/app/").context["secret"]
+    answer = client.post("/account/security/app/", {"code": app_code(secret), "password": password})
+    return secret, answer.context["codes"]
+
+
+def logged() -> list[str]:
+    """Return the kinds of all events about users, without their common prefix."""
+    kinds = Event.objects.filter(kind__startswith="person.").order_by("id").values_list("kind", flat=True)
+    return [each.removeprefix("person.") for each in kinds]

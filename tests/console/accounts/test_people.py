@@ -1,0 +1,129 @@
+"""Invitations, roles, teams and deactivation, and the first administrator."""
+
+import io
+import json
+
+import pytest
+from django.core.management import CommandError, call_command
+from django.test import Client
+
+from console.accounts import people_forms
+from registry.models import (
+    Event,
+    Person,
+    Team,
+)
+from registry.services.accounts import people, tokens
+from registry.services.accounts.people import Access
+from tests.console.accounts.steps import (
+    CHOSEN,
+    NEW_PASSWORD,
+    add_app,
+    is_signed_in,
+    logged,
+    mailed_link,
+    sign_in,
+)
+from tests.console.browsing import browse, text
+
+NINA = {"name": "Nina Novak", "username": "nina", "email": "nina@example.com"}
+
+
+def test_an_invited_person_chooses_a_password_and_has_their_access(client, ada, catalog):
+    access = {"roles": "architects", "teams": "checkout", "leads": "payments", "is_external": "on"}
+    browse(ada).post("/people/invite/", NINA | access)
+    link = mailed_link()
+    client.post(link, CHOSEN)
+    assert is_signed_in(client)
+    assert Client().get(link).status_code == 410
+    expected = {"groups": ["architects"], "teams": ["checkout", "payments"], "leads": ["payments"], "is_external": True}
+    assert people.access_of(Person.objects.get(username="nina")).for_log() == expected
+    assert logged() == ["invited", "invitation_accepted", "signed_in"]
+
+
+def test_invalid_invitations_are_explained_at_their_field(ada, settings):
+    client = browse(ada)
+    for field, value in (("username", "ADA"), ("username", "a b"), ("name", "a\u202eb"), ("roles", "kings")):
+        assert list(client.post("/people/invite/", NINA | {field: value}).context["form"].errors) == [field]
+    settings.PUBLIC_URL = ""
+    assert "PUBLIC_URL" in text(client.post("/people/invite/", NINA))
+    assert logged() == []
+
+
+def test_only_administrators_manage_people(ann, zoe):
+    client = browse(ann)
+    for page in ("", "invite/", f"{ann.pk}/", f"{zoe.pk}/active/", f"{zoe.pk}/invite/"):
+        assert client.post(f"/people/{page}", NINA | {"roles": "administrators"}).status_code == 403
+
+
+def test_a_change_of_access_is_logged_with_before_and_after(ada, cora, catalog):
+    for _ in range(2):
+        browse(ada).post(f"/people/{cora.pk}/", {"roles": "approvers", "teams": "checkout"})
+    data = json.loads(Event.objects.get(kind="person.changed").data)
+    assert (data["before"]["leads"], data["after"]["leads"], data["after"]["groups"]) == (
+        ["checkout"],
+        [],
+        ["approvers"],
+    )
+
+
+def test_many_teams_are_entered_by_name(ada, ann):
+    Team.objects.bulk_create(Team(slug=f"t{each}", name="Team") for each in range(people_forms.MAX_CHECKBOXES + 1))
+    client = browse(ada)
+    assert client.post(f"/people/{ann.pk}/", {"teams": "t1, nope"}).status_code == 400
+    client.post(f"/people/{ann.pk}/", {"teams": "T2,t1"})
+    assert client.get(f"/people/{ann.pk}/").context["form"]["teams"].value() == "t1, t2"
+
+
+def test_administrators_cannot_lock_themselves_out(ada):
+    client = browse(ada)
+    assert [client.post(f"/people/{ada.pk}/{page}").status_code for page in ("", "active/", "invite/")] == [
+        400,
+        403,
+        403,
+    ]
+    for more in ({"is_external": "on"}, {"roles": ["administrators", "auditors"]}):
+        assert client.post(f"/people/{ada.pk}/", {"roles": "administrators", **more}).status_code == 400
+    assert client.get("/people/").status_code == 200
+
+
+def test_deactivation_stops_sessions_and_tokens(client, ada, ann):
+    sign_in(client, "ann")
+    script = Client(headers={"Authorization": f"Bearer {tokens.issue_personal(name='CI', person=ann, by=ann)[1]}"})
+    assert script.get("/api/v1/integrations").status_code == 200
+    browse(ada).post(f"/people/{ann.pk}/active/")
+    assert (script.get("/api/v1/integrations").status_code, sign_in(Client(), "ann").status_code) == (401, 200)
+    browse(ada).post(f"/people/{ann.pk}/active/", {"reactivate": "1"})
+    assert not is_signed_in(client)
+    assert sign_in(client, "ann").status_code == 302
+
+
+def test_a_new_invitation_replaces_all_ways_to_sign_in(client, ada, ann):
+    add_app(browse(ann), "ann")
+    sent = []
+    for _ in range(2):
+        browse(ada).post(f"/people/{ann.pk}/invite/")
+        sent.append(mailed_link())
+    assert sign_in(client, "ann").status_code == 200
+    assert [Client().post(link, CHOSEN).status_code for link in sent] == [410, 302]
+    assert sign_in(client, "ann", NEW_PASSWORD)["Location"] == "/"
+
+
+def test_the_first_administrator_comes_from_a_command(client, ada):
+    printed = io.StringIO()
+    for _ in range(2):
+        call_command("create_administrator", "nina", "--email", "nina@example.com", stdout=printed)
+    client.post(printed.getvalue().split()[-1], CHOSEN)
+    assert [client.get(page).status_code for page in ("/people/", "/admin/registry/person/")] == [200, 200]
+    with pytest.raises(CommandError, match="username"):
+        call_command("create_administrator", "nina", "--email", "nina@example.com")
+    people.change_access(Person.objects.get(username="nina"), Access(), by=ada)
+    assert [client.get(page, follow=True).status_code for page in ("/people/", "/admin/")] == [403, 403]
+
+
+def test_queries_and_search(ada, cora, catalog, django_assert_num_queries):
+    client = browse(ada)
+    for page, queries in {"": 6, "invite/": 5, f"{cora.pk}/": 8}.items():
+        with django_assert_num_queries(queries):
+            assert client.get(f"/people/{page}").status_code == 200
+    assert list(client.get("/people/", {"q": "CORA\x00 example"}).context["page"].rows) == [cora]

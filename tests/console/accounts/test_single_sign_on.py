@@ -1,0 +1,180 @@
+"""Single sign-on against a real provider: accounts, groups, and proof for signatures."""
+
+import json
+from typing import Any
+
+import httpx
+import pytest
+from django.apps import apps
+from django.test import Client
+
+from registry.models import Person, SignOff
+from registry.services.accounts import people
+from registry.services.accounts.people import Access
+from registry.services.review import reviews
+from tests import landscape
+from tests.console.accounts.steps import is_signed_in, logged, mailed_link, sign_in
+from tests.console.browsing import browse, text
+from tests.tools import identity_provider
+from tests.wording import wording
+
+SIGN = "/integrations/orders-to-payments/review/sign/approver/"
+GROUPS = {"staff": [], "board": ["role:approvers"], "pay": ["lead:payments"], "guests": ["external", "team:checkout"]}
+
+
+@pytest.fixture(scope="module")
+def running(tmp_path_factory):
+    with identity_provider.running("http://testserver", tmp_path_factory.mktemp("provider")) as provider:
+        yield provider
+
+
+@pytest.fixture
+def provider(running, settings, db):
+    running.configure(settings, GROUPS)
+    running.knows("s-1", preferred_username="sam", name="Sam Stone", email="sam@example.com", groups=["board", "pay"])
+    return running
+
+
+def target(answer) -> httpx.URL:
+    return httpx.URL(answer.get("Location") or answer["Refresh"].partition("url=")[2])
+
+
+def at_provider(url: httpx.URL, subject: str = "s-1", cookies: httpx.Cookies | None = None) -> str:
+    """Sign in at the provider if it asks, and return the address of the registry that it redirects to."""
+    with httpx.Client(cookies=None if cookies is None else cookies.jar, verify=False, trust_env=False) as browser:
+        while url.host != "testserver":
+            given = {"prompt": "login", "login": subject}
+            answer = browser.post(url, data=given) if url.path.startswith("/interaction/") else browser.get(url)
+            url = url.join(answer.headers["Location"])
+    return str(url)
+
+
+def enter(subject: str = "s-1", cookies: httpx.Cookies | None = None) -> Client:
+    client = Client()
+    client.get(at_provider(target(client.get("/sign-in/sso/")), subject, cookies))
+    return client
+
+
+def start_signing(client: Client, review) -> httpx.URL:
+    return target(client.post(SIGN, {"review": review.pk, "seen": review.content_hash}))
+
+
+def access() -> list[Any]:
+    return list(people.access_of(Person.objects.get(username="sam")).for_log().values())
+
+
+def test_groups_decide_about_the_roles_and_teams_that_are_mapped(provider, catalog):
+    assert is_signed_in(enter())
+    assert access() == [["approvers"], ["payments"], ["payments"], False]
+    Person.objects.get(username="sam").groups.add(landscape.group_of("architects"))
+    provider.knows("s-1", preferred_username="renamed", groups="guests")
+    assert is_signed_in(enter())
+    assert access() == [["architects"], ["checkout"], [], True]
+    provider.knows("s-1", groups=["unknown"])
+    assert not is_signed_in(enter())
+    assert access() == [["architects"], [], [], True]
+    assert logged() == ["added", "signed_in", "changed", "signed_in", "changed", "sign_in_failed"]
+
+
+@pytest.mark.parametrize(
+    "claims",
+    [
+        {"preferred_username": "Ann", "email": "ann@example.com", "email_verified": True, "groups": ["staff"]},
+        {"preferred_username": "stranger", "groups": ["other"]},
+        {"preferred_username": "a\x00 b", "groups": ["staff"]},
+    ],
+    ids=["name and address of another user", "no mapped group", "invalid name"],
+)
+def test_who_gets_no_account(provider, ann, claims):
+    provider.knows("s-2", **claims)
+    assert not is_signed_in(enter("s-2"))
+    assert logged() == ["sign_in_failed"]
+
+
+def test_the_same_subject_of_another_issuer_is_someone_else(provider):
+    enter()
+    apps.get_model("socialaccount", "SocialAccount").objects.update(provider="https://other.example")
+    assert not is_signed_in(enter())
+
+
+def test_a_deactivated_user_stays_out(provider, ada):
+    enter()
+    people.set_active(Person.objects.get(username="sam"), is_active=False, by=ada)
+    assert "_auth_user_id" not in enter().session
+
+
+def test_an_answer_only_works_in_the_browser_that_asked(provider, client):
+    back = at_provider(target(client.get("/sign-in/sso/?next=/rules/")))
+    other = Client()
+    assert wording("sign-in-started-in-another-browser") in text(other.get(back, follow=True))
+    assert client.get(back)["Location"] == "/rules/"
+
+
+@pytest.mark.parametrize("name", ["nonce", "code_challenge"])
+def test_an_answer_to_another_request_is_refused(provider, client, name):
+    url = target(client.get("/sign-in/sso/")).copy_set_param(name, "x" * 43)
+    assert wording("single-sign-on-is-not-working") in text(client.get(at_provider(url), follow=True))
+
+
+def test_without_its_provider_the_registry_explains_and_still_signs_out(provider, settings):
+    client = enter()
+    settings.OIDC_ISSUER += "/gone"
+    assert client.post("/sign-out/")["Location"] == "/sign-in/"
+    assert not is_signed_in(client)
+    assert wording("single-sign-on-is-not-working") in text(client.get("/sign-in/sso/", follow=True))
+    settings.OIDC_ISSUER = ""
+    assert client.get("/sign-in/sso/").status_code == 404
+
+
+def test_users_connect_their_own_account_and_lose_its_password(provider, ann, zoe):
+    for person in (ann, zoe):
+        client = browse(person)
+        client.get(at_provider(target(client.post("/account/security/sso/", {"password": person.username}))))
+    assert enter().session["_auth_user_id"] == str(ann.pk)
+    assert [sign_in(Client(), name).status_code for name in ("ann", "zoe")] == [200, 302]
+
+
+def test_an_invitation_can_be_accepted_without_any_group(provider, client, ada):
+    nina = people.invite(username="nina", name="Nina", email="nina@example.com", access=Access(), by=ada)
+    provider.knows("s-3")
+    link = mailed_link()
+    client.get(at_provider(target(client.post(link, {"sso": "1"})), "s-3"))
+    assert enter("s-3").session["_auth_user_id"] == str(nina.pk)
+    assert Client().get(link).status_code == 410
+
+
+def test_a_signature_records_the_new_authentication(provider, review):
+    client = enter()
+    url = start_signing(client, review)
+    assert (url.params["max_age"], url.params["code_challenge_method"]) == ("0", "S256")
+    client.get(SIGN)
+    assert not SignOff.objects.exists()
+    client.get(at_provider(url), follow=True)
+    proof = json.loads(SignOff.objects.get().signed_bytes)["saw"]["authentication"]
+    assert (proof["method"], proof["issuer"], proof["subject"]) == ("sso", provider.issuer, "s-1")
+    assert provider.issuer in text(client.get(f"/verify/{review.content_hash}/"))
+
+
+def test_an_old_session_at_the_provider_does_not_sign(provider, review):
+    cookies = httpx.Cookies()
+    client = enter(cookies=cookies)
+    httpx.get(f"{provider.issuer}/earlier", cookies=cookies, verify=False, trust_env=False).raise_for_status()
+    url = start_signing(client, review).copy_remove_param("max_age").copy_remove_param("prompt")
+    assert wording("no-new-sign-in") in text(client.get(at_provider(url, cookies=cookies), follow=True))
+    assert not SignOff.objects.exists()
+
+
+@pytest.mark.parametrize(("subject", "group"), [("s-2", "board"), ("s-1", "staff")], ids=["someone else", "role lost"])
+def test_only_the_same_user_with_the_role_signs(provider, review, subject, group):
+    client = enter()
+    url = start_signing(client, review)
+    provider.knows(subject, preferred_username="other", groups=[group])
+    assert client.get(at_provider(url, subject), follow=True).status_code == 403
+    assert not SignOff.objects.exists()
+
+
+def test_a_review_that_ended_meanwhile_is_not_signed(provider, review, ann):
+    client = enter()
+    url = start_signing(client, review)
+    reviews.withdraw(review, by=ann, reason="Not ready")
+    assert client.get(at_provider(url), follow=True).status_code == 409

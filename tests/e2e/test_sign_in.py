@@ -1,0 +1,81 @@
+"""Single sign-on with a real provider, and passkeys with Chromium's virtual device, in a real browser."""
+
+import pytest
+from playwright.sync_api import Page, expect
+
+from registry.models import SignIn, SignOff
+from tests.e2e.conftest import give_session, watched
+from tests.tools import identity_provider
+from tests.wording import wording
+
+pytestmark = [pytest.mark.browser, pytest.mark.django_db(transaction=True)]
+
+
+def authenticate(page: Page) -> None:
+    page.locator("[name=login]").fill("s-1")
+    page.locator("[name=password]").fill("any")
+    page.keyboard.press("Enter")
+
+
+def test_without_scripts_a_user_of_single_sign_on_signs_in_signs_and_signs_out(
+    browser, live_server, review, settings, tmp_path, picture
+):
+    with (
+        identity_provider.running(live_server.url, tmp_path) as provider,
+        watched(browser, base_url=live_server.url, java_script_enabled=False) as context,
+    ):
+        provider.configure(settings, {"board": ["role:approvers"]})
+        provider.knows("s-1", preferred_username="sam", name="Sam Stone", groups=["board"])
+        page = context.new_page()
+        page.goto("/integrations/orders-to-payments/review/")
+        picture(page, "sign-in-with-provider")
+        page.get_by_role("link", name="Continue with Acme ID").click()
+        authenticate(page)
+        page.get_by_role("button", name="Sign as approver").click()
+        authenticate(page)
+        expect(page.locator(".seats .is-signed")).to_contain_text("Sam Stone")
+        assert SignOff.objects.get().saw["authentication"]["issuer"] == provider.issuer
+        page.get_by_label("Sam Stone, menu").click()
+        page.get_by_role("button", name="Sign out").click()
+        page.get_by_role("button", name="Yes, sign me out").click()
+        page.get_by_role("link", name="Continue with Acme ID").click()
+        expect(page.locator("[name=login]")).to_be_visible()
+
+
+def test_a_passkey_signs_in_and_its_answer_works_once(context, live_server, ann, flaws):
+    page = context.new_page()
+    device = context.new_cdp_session(page)
+    device.send("WebAuthn.enable")
+    abilities = dict.fromkeys(("hasResidentKey", "hasUserVerification", "isUserVerified"), True)
+    device.send(
+        "WebAuthn.addVirtualAuthenticator", {"options": {"protocol": "ctap2", "transport": "internal", **abilities}}
+    )
+    give_session(context, "ann", live_server.url)
+    page.goto(f"{live_server.url}/account/security/passkeys/new/")
+    page.get_by_label("Name", exact=True).fill("Laptop")
+    page.get_by_label("Current password").fill("ann")
+    page.get_by_role("button", name="Add passkey").click()
+    assert len(page.locator("#secret").inner_text().split()) == 10
+    page.goto(f"{live_server.url}/account/security/")
+    assert flaws(page) == []
+
+    context.clear_cookies()
+    page.goto(f"{live_server.url}/sign-in/passkey/")
+    with page.expect_request(lambda request: request.method == "POST") as sent:
+        page.get_by_role("button", name="Use passkey").click()
+    expect(page.get_by_role("heading", name="Inbox")).to_be_visible()
+    assert SignIn.objects.get().method == "passkey"
+
+    context.clear_cookies()
+    page.goto(f"{live_server.url}/sign-in/passkey/")
+    again = "(form, answer) => { form.elements.answer.value = answer; form.submit(); }"
+    page.locator("[data-passkey]").evaluate(again, sent.value.post_data_json["answer"])
+    expect(page.get_by_role("alert")).to_contain_text(wording("passkey-not-accepted"))
+
+
+def test_the_pages_are_accessible(context, live_server, ada, cora, catalog, flaws):
+    page = context.new_page()
+    give_session(context, "ada", live_server.url)
+    for path in ("/people/", f"/people/{cora.pk}/", "/account/security/app/"):
+        page.goto(live_server.url + path)
+        assert flaws(page) == [], path

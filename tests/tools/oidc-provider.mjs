@@ -1,0 +1,46 @@
+// A real OpenID Connect provider on loopback. Arguments: the registry's origin, and a JSON file of claims by subject.
+import { readFileSync } from "node:fs";
+import { createServer } from "node:http";
+import Provider from "oidc-provider";
+
+const [site, accounts] = process.argv.slice(2);
+const server = createServer();
+await new Promise((listening) => server.listen(0, "127.0.0.1", listening));
+const issuer = `http://127.0.0.1:${server.address().port}`;
+
+const provider = new Provider(issuer, {
+  clients: [{
+    client_id: "registry",
+    client_secret: "secret",
+    token_endpoint_auth_method: "client_secret_post",
+    require_auth_time: true,
+    redirect_uris: [`${site}/sign-in/sso/callback/`],
+    post_logout_redirect_uris: [`${site}/sign-in/`],
+  }],
+  pkce: { required: () => true },
+  claims: { profile: ["name", "preferred_username", "groups"], email: ["email", "email_verified"] },
+  findAccount: (context, sub) => ({ accountId: sub, claims: () => ({ sub, ...JSON.parse(readFileSync(accounts))[sub] }) }),
+  // As in a company, users aren't asked for their consent.
+  async loadExistingGrant({ oidc }) {
+    const grant = new provider.Grant({ clientId: "registry", accountId: oidc.session.accountId });
+    grant.addOIDCScope("openid profile email");
+    await grant.save();
+    return grant;
+  },
+});
+
+provider.use(async (context, next) => {
+  // Lets a test make the browser's session an hour old.
+  if (context.path === "/earlier") {
+    const session = await provider.Session.get(context);
+    session.loginTs -= 3600;
+    await session.persist();
+    context.status = 204;
+    return;
+  }
+  await next();
+  // The built-in pages would load a font from the internet.
+  if (typeof context.body === "string") context.body = context.body.replaceAll(/@import url\(.*?\);/g, "");
+});
+server.on("request", provider.callback());
+console.log(issuer);
