@@ -16,6 +16,7 @@ from server.front import web_processes
 from server.logs import log_lines
 from server.places import state_folder, web_socket
 from server.processes import Process, dying_with_parent, stop_all
+from server.programs import locked
 from server.supervise import CannotRun, Child, how, ignore_signals, require_free_port, stop_on_signals
 
 log = logging.getLogger("server.serve")
@@ -27,7 +28,8 @@ def main(arguments: list[str]) -> int:
     log_lines()
     stop_on_signals()
     try:
-        with tempfile.TemporaryDirectory(prefix="registry-") as own:
+        # The lock keeps systemd from removing old files in this folder.
+        with tempfile.TemporaryDirectory(prefix="registry-") as own, locked(Path(own)):
             serve(Path(own), with_front="--without-front" not in arguments)
     except (CannotRun, BadEnvironment, OSError) as problem:
         print(problem, file=sys.stderr)
