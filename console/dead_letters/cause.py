@@ -35,7 +35,7 @@ def cause(request: HttpRequest, source: int, group: int) -> HttpResponse:
     context = {
         "source": held,
         "group": found,
-        "trend": charts.trend(trend),
+        "trend": charts.trend(trend, with_axes=True),
         "recent": trend.recent,
         "newest": newest,
         "shown": actions.shown(newest, by=by) if newest and may_read else None,

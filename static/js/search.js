@@ -28,7 +28,7 @@ if (jump) {
     const wanted = typed.toLowerCase().split(/\s+/).filter(Boolean);
     const fits = (label) => wanted.every((each) => label.toLowerCase().split(/\s+/).some((word) => word.startsWith(each)));
     const labels = new Map();
-    for (const each of document.querySelectorAll("main .page-head .actions :is(a, button), main .tabs a:not([aria-current]), main .yours a.button, main a[data-offered]")) {
+    for (const each of document.querySelectorAll("main .page-head .actions :is(a, button), main .tabs a:not([aria-current]), main .yours a.button, main [data-offered]")) {
       const label = each.textContent.replace(/\s+/g, " ").trim();
       if (label && !each.closest("[hidden]") && !labels.has(label) && fits(label)) labels.set(label, each);
     }
@@ -79,10 +79,13 @@ if (jump) {
       event.preventDefault();
       choose(chosenAt() + (event.key === "ArrowDown" ? 1 : -1));
     } else if (event.key === "Enter") {
-      const chosen = options()[chosenAt()];
-      // The list may still show the results of an earlier input. In that case, open the search page.
-      if (!chosen || found.dataset.for !== input.value) return;
+      // The list may still show the results of an earlier input. The actions of this page are known without the server;
+      // if none of them matches, the search page opens.
+      const isCurrent = found.dataset.for === input.value;
+      const chosen = isCurrent ? options()[chosenAt()] : input.value.trim() && offered(input.value)[0]?.[1];
+      if (!chosen) return;
       event.preventDefault();
+      jump.close();
       chosen.click();
     }
   });

@@ -57,3 +57,15 @@ def test_the_palette_opens_pages_and_presses_what_the_page_offers(visit):
     expect(dialog.get_by_role("option", selected=True)).to_have_text("Dead letters")
     press(page, "Enter")
     expect(page).to_have_url(re.compile("/dead-letters/$"))
+
+
+def test_a_chart_is_read_by_keys_and_the_palette_does_not_wait_for_the_server(visit):
+    page = visit("ops")
+    press(page, "j", "Enter")
+    page.get_by_role("link", name=re.compile("UnknownTenantException")).first.click()
+    page.wait_for_url(re.compile("/causes/"))
+    page.locator(".chart").focus()
+    press(page, "End", "ArrowLeft")
+    expect(page.locator(".chart-value")).to_have_text(page.locator(".chart title").all_text_contents()[-2])
+    press(page, "Control+k", *"red", "Enter")
+    expect(page).to_have_url(re.compile("/redrive/"))

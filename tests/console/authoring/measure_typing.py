@@ -1,0 +1,69 @@
+"""Writes records of the demo again in the editor's forms, starting from a template, and prints what that takes. Not
+part of the suite: `make test ARGS="-n0 -s tests/console/authoring/measure_typing.py"`.
+"""
+
+import re
+from collections import Counter
+
+import pytest
+
+from registry.models import Integration, Person
+from registry.record import SECTIONS
+from registry.services.authoring import revisions
+from tests import states
+from tests.console.browsing import browse, form
+
+KEY_SECONDS, STEP_SECONDS = 0.2, 1.35
+"""Assumed times of a practised person: for a key, and for deciding on a field or row."""
+CHOICE_KEYS = 2
+
+
+def items(values):
+    """Return the names of all rows and blocks of a form, each before those that it contains."""
+    names = (name for name in values if name.partition(".")[0] in SECTIONS)
+    return list(dict.fromkeys(name[: each.end()] for name in names for each in re.finditer(r"\.\d+(?=\.)", name)))
+
+
+def match_rows(client, url, wanted, counts):
+    """Add and delete rows until the form has those that are wanted, and return its values."""
+    values = form(client.get(url), "sheet")
+    while True:
+        acts = [f"delete:{each}" for each in items(values) if each not in items(wanted)]
+        acts += [f"add:{each.rpartition('.')[0]}" for each in items(wanted) if each not in items(values)]
+        if not acts:
+            return values
+        before, values = items(values), form(client.post(url, values | {"act": acts[0]}), "sheet")
+        assert items(values) != before, acts[0]
+        counts["rows"] += 1
+
+
+def write_section(client, slug, section, counts):
+    model = client.get(f"/integrations/{slug}/edit/{section}/")
+    wanted = {name: value for name, value in form(model, "sheet").items() if name.startswith(f"{section}.")}
+    menus = re.findall(r'<(?:select|input type="radio")[^>]* name="([^"]+)"', model.content.decode())
+    url = f"/integrations/again/edit/{section}/"
+    values = match_rows(client, url, wanted, counts)
+    for name in (each for each in values | wanted if each.startswith(f"{section}.") and "~" not in each):
+        value = wanted.get(name, "")
+        if value != values.get(name, ""):
+            is_pasted = value.startswith(("{", "syntax"))
+            counts.update(fields=1, pasted=is_pasted)
+            counts["keys"] += 1 + (CHOICE_KEYS if is_pasted or name in menus else max(len(value), 1))
+            values[name] = value
+    assert client.post(url, values | {"next": "1"}).status_code == 302
+    counts["pages"] += 1
+
+
+@pytest.mark.parametrize(("slug", "template"), [("orders-to-payments", "rest"), ("orders-to-stock", "bidirectional")])
+def test_a_record_is_written_again(db, slug, template):
+    states.restore_demo()
+    ann, model = Person.objects.get(username="ann"), Integration.objects.get(slug=slug)
+    assert model.current is not None
+    draft = model.current if model.current.state == "draft" else revisions.start_draft(model, by=ann)
+    client, counts = browse(ann), Counter(pages=1)
+    client.post("/integrations/new/", {"name": "Again", "start": template})
+    for section in SECTIONS:
+        write_section(client, slug, section, counts)
+    assert Integration.objects.values_list("current__document", flat=True).get(slug="again") == draft.document
+    seconds = (counts["keys"] + counts["rows"]) * KEY_SECONDS + (counts["fields"] + counts["rows"]) * STEP_SECONDS
+    print(f"\n| {slug}: {dict(counts)}, about {seconds / 60:.0f} minutes")

@@ -1,0 +1,104 @@
+"""Walks the five main jobs from the inbox by keyboard, by mouse and on a phone, and prints what each takes. axe checks
+every page on the way. Not part of the suite: `make test ARGS="-n0 -s tests/e2e/measure_jobs.py"`.
+"""
+
+import re
+
+import pytest
+
+from registry.demo import files
+from registry.models import Integration
+from tests.e2e.conftest import NARROW
+from tests.e2e.hands import Hands
+from tests.wording import wording
+
+pytestmark = pytest.mark.browser
+
+
+def link(hands, name):
+    return hands.page.get_by_role("link", name=re.compile(name)).first
+
+
+def button(hands, name):
+    return hands.page.get_by_role("button", name=re.compile(name)).first
+
+
+def write(hands):
+    """Create a draft from a template, and state its purpose."""
+    page = hands.page
+    hands.use(link(hands, "New integration"))
+    hands.write(page.get_by_label("Name", exact=True), "Orders to gift cards")
+    hands.use(button(hands, "Create draft"), keys=("Enter",))
+    hands.write(page.locator("[name='overview.purpose']"), "Pay with a gift card.")
+    hands.use(button(hands, "Save and next"), palette="ne")
+    page.wait_for_url(lambda url: "/overview/" not in url)
+    hands.see(page.locator("#sheet"))
+    assert "gift card" in Integration.objects.get(slug="orders-to-gift-cards").purpose
+
+
+def review(hands):
+    """Comment on a change, and mark its section as viewed."""
+    page = hands.page
+    hands.use(page.locator(".row-link").first, keys=("j", "Enter"))
+    hands.use(page.locator("[data-change] .talk").first, keys=("n", "r"))
+    hands.write(page.locator("#say textarea"), "Why this value?")
+    hands.use(page.locator("#say").get_by_role("button", name="Comment"))
+    hands.see(page.locator(".thread", has_text="Why this value?").first)
+    hands.use(page.locator(".viewed button").first, keys=("v",))
+    hands.see(page.locator(".viewed button[aria-pressed=true]"))
+
+
+def sign(hands):
+    page = hands.page
+    hands.use(page.locator(".row-link").first, keys=("j", "Enter"))
+    hands.write(page.get_by_label("Confirm with your password"), files.password(), keys=("s",))
+    hands.use(button(hands, "^Sign a"), keys=("Enter",))
+    hands.see(page.locator(".seats .is-signed", has_text="Provider team lead"))
+
+
+def roll_back(hands):
+    page = hands.page
+    if hands.device == "phone":
+        hands.use(page.locator(".bar .menu summary"))
+    if hands.device == "keyboard":
+        hands.steps += 1
+        hands.jump("orders to pay", "Orders to payments")
+    else:
+        hands.use(link(hands, "^Integrations$"))
+        hands.use(link(hands, "^Orders to payments$"))
+    hands.use(page.locator(".tabs").get_by_role("link", name="Live settings"), palette="li")
+    hands.use(link(hands, "Releases and rolling back"), palette="ro")
+    hands.use(link(hands, "Roll back.* in Production"), palette="ro")
+    hands.write(page.get_by_label("Reason"), "Payments is overloaded")
+    hands.use(button(hands, "Roll back to"))
+    hands.see(page.get_by_text(wording("production-serves-1-0-again-as")))
+
+
+def redrive(hands):
+    page = hands.page
+    hands.use(page.locator(".row-link").first, keys=("j", "Enter"))
+    hands.use(link(hands, "UnknownTenantException"))
+    hands.use(page.locator(".yours").get_by_role("link", name="redrive"), palette="red")
+    hands.write(page.get_by_label("Reason", exact=True), "The tenant exists now")
+    hands.use(button(hands, r"Redrive \d"))
+    page.wait_for_url(re.compile(r"/redrives/\d"))
+    hands.see(page.get_by_role("heading", level=1))
+
+
+@pytest.mark.parametrize("device", ["keyboard", "mouse", "phone"])
+@pytest.mark.parametrize(
+    ("job", "user"), [(write, "ann"), (review, "paul"), (sign, "paul"), (roll_back, "zoe"), (redrive, "ops")]
+)
+def test_a_job(visit, flaws, picture, job, user, device):
+    page = visit(user, has_touch=device == "phone")
+    if device == "phone":
+        page.set_viewport_size(NARROW)
+
+    def check(shown):
+        picture(shown, f"job-{job.__name__}-{device}-{len(hands.checked)}")
+        return flaws(shown)
+
+    hands = Hands(page, device, check)
+    hands.see(page.get_by_role("heading", name="Inbox"))
+    job(hands)
+    print("\n|", " | ".join(map(str, [job.__name__.replace("_", " "), device, *hands.figures()])), "|")
