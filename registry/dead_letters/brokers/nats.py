@@ -101,14 +101,14 @@ class Discreet(Client):
 
 
 class JetStream(Log, Broker):
-    """A stream to read, by its name, or a subject to send to.
+    """A stream to read, by its name or its only subject, or a subject to send to.
 
     In the URL, `host` is the name in the server's certificate, and `domain` is the JetStream domain. The cursor is the
     sequence number of the last message seen, and the time the stream was created.
     """
 
     def __init__(self, place: Place) -> None:
-        self.name = place.name
+        self.name = self.stream_name = place.name
         domain = dict(parse_qsl(urlsplit(place.url).query)).get("domain", "")
         self.api = f"$JS.{domain}.API" if domain else "$JS.API"
         # The client needs an event loop, which runs in a thread of its own.
@@ -130,7 +130,7 @@ class JetStream(Log, Broker):
     def lag(self, group: str) -> int | None:
         self._wait(self._state())  # reports a stream that doesn't exist
         try:
-            found = self._wait(self.stream.consumer_info(self.name, group))
+            found = self._wait(self.stream.consumer_info(self.stream_name, group))
         except NoSuchPlace:
             return None
         return (found.num_pending or 0) + (found.num_ack_pending or 0)
@@ -195,6 +195,9 @@ class JetStream(Log, Broker):
             raise kind(f"NATS, {self.name}: {refused.description or refused}") from None
         except (Error, OSError, TimeoutError) as problem:
             answer.cancel()
+            # NATS doesn't answer a request that isn't permitted. It reports that separately.
+            if "permissions violation" in str(self.client.last_error).lower():
+                raise Unreachable(f"The registry's NATS user lacks a permission: {self.client.last_error}") from None
             raise Unreachable(f"NATS is not responding: {problem or type(problem).__name__}") from None
 
     async def _asked(self, what: str, stream: str, **words: Any) -> Any:
@@ -203,24 +206,36 @@ class JetStream(Log, Broker):
         The client's own methods omit the age of the first message, and parse headers like those of an e-mail.
         """
         asked = json.dumps(words).encode() if words else b""
-        answer = await self.client.request(f"{self.api}.STREAM.{what}.{stream}", asked, timeout=TIMEOUT_S)
+        subject = f"{self.api}.STREAM.{what}.{stream}".removesuffix(".")
+        answer = await self.client.request(subject, asked, timeout=TIMEOUT_S)
         told = json.loads(answer.data)
         if problem := told.get("error"):
             APIError.from_error(problem)
         return told
 
     async def _state(self) -> State:
-        told = await self._asked("INFO", self.name)
+        # The name of a stream has no dots, so a name with one is a subject.
+        told = await (self._stream_of_subject() if "." in self.name else self._asked("INFO", self.name))
+        self.stream_name = told["config"]["name"]
         state = told["state"]
         first_at = datetime.fromisoformat(state["first_ts"])
         return State(state["messages"], state["first_seq"], state["last_seq"], first_at, told["created"])
+
+    async def _stream_of_subject(self) -> Any:
+        names = (await self._asked("NAMES", "", subject=self.name))["streams"]
+        if not names:
+            raise NoSuchPlace(f"There is no stream of {self.name}.")
+        told = await self._asked("INFO", names[0])
+        if told["config"].get("subjects") != [self.name]:
+            raise NoSuchPlace(f"The stream {names[0]} has other subjects too. Give {self.name} a stream of its own.")
+        return told
 
     async def _messages(self, after: int, last: int, limit: int) -> tuple[list[Found], int]:
         """Return the messages after a sequence number, and the last sequence number read."""
         found: list[Found] = []
         size = 0
         while after < last and len(found) < limit and size < MAX_BYTES:
-            message = await self._message(self.name, after + 1, next_by_subj=">")
+            message = await self._message(self.stream_name, after + 1, next_by_subj=">")
             if message is None:
                 break
             after = int(message.position)

@@ -8,7 +8,11 @@ LOOKED_AT = 2_000
 """The number of characters of an error message that are compared. Later ones rarely distinguish errors."""
 _DIFFERENT = re.compile(
     r"""
-      (?P<url>   \b[a-z][a-z0-9+.-]{1,10}://[^\s"'<>]{1,500} )
+      (?P<kept>  # Status codes, error codes and the names of fields are what tells causes apart.
+          \b(?:http(?:/\d(?:\.\d)?)?|status(?:[ _]?code)?)[ :=]{1,3}[1-5]\d\d\b(?![.,-]\d)
+        | \b(?:ORA-|SQLSTATE[ :=\[]{1,3})[0-9][0-9A-Z]{4}\b
+        | \b(?:field|property|column|constraint)[ ]["'][a-z_.]{1,63}["'] )
+    | (?P<url>   \b[a-z][a-z0-9+.-]{1,10}://[^\s"'<>]{1,500} )
     | (?P<email> [\w.+-]{1,64}@[\w-]{1,63}(?:\.[\w-]{1,63}){1,5} )
     | (?P<uuid>  \b[0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12}\b )
     | (?P<time>  \b\d{4}-\d\d-\d\d(?:[T ]\d\d:\d\d(?::\d\d(?:[.,]\d{1,9})?)?(?:Z|[+-]\d\d:?\d\d)?)? )
@@ -44,4 +48,4 @@ def group_key(error_class: str, reason: str, message: str) -> str:
 
 def _without_cases(message: str) -> str:
     line = " ".join(message.split())
-    return _DIFFERENT.sub(lambda found: f"<{found.lastgroup}>", line)[:MAX_LENGTH].strip()
+    return _DIFFERENT.sub(lambda found: found["kept"] or f"<{found.lastgroup}>", line)[:MAX_LENGTH].strip()

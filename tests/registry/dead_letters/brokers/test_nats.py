@@ -2,7 +2,7 @@
 
 import socket
 from collections.abc import Iterator
-from contextlib import suppress
+from contextlib import closing, suppress
 from dataclasses import replace
 from pathlib import Path
 from typing import Any
@@ -11,7 +11,17 @@ import pytest
 from nats.js.api import ConsumerConfig, StreamConfig
 
 from registry.dead_letters import collecting, failure_headers, payloads
-from registry.dead_letters.brokers import ELSEWHERE, Broker, NoSuchPlace, Outgoing, Place, Sent, connect
+from registry.dead_letters.brokers import (
+    ELSEWHERE,
+    Broker,
+    NoSuchPlace,
+    Outgoing,
+    Place,
+    Sent,
+    Unreachable,
+    connect,
+    nats,
+)
 from registry.models import DeadLetter, Environment, Integration, Person
 from tests import letters
 from tests.registry.dead_letters.brokers import servers
@@ -175,3 +185,27 @@ def test_a_stream_of_a_domain_is_found_by_it(tmp_path: Path) -> None:
         with pytest.raises(NoSuchPlace):
             other.depth()
         other.close()
+
+
+def test_a_name_with_a_dot_is_the_only_subject_of_a_stream(world: NatsWorld) -> None:
+    world.ask(lambda js: js.add_stream(StreamConfig(name="ALONE", subjects=["alone.dead"])))
+    world.ask(lambda js: js.add_stream(StreamConfig(name="SHARED", subjects=["shared.>"])))
+    place = Place(world.url, "alone.dead")
+    world.put(place, (b"{}", (), None, "evt-1"))
+    with closing(nats.JetStream(place)) as held:
+        assert [each.message_id for each in held.look("", 10).found] == ["evt-1"]
+    for subject, named in (("shared.dead", "SHARED"), ("missing.dead", "missing")):
+        with closing(connect("nats", Place(world.url, subject))) as other, pytest.raises(NoSuchPlace, match=named):
+            other.depth()
+
+
+def test_a_missing_permission_is_named(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    settings = tmp_path / "nats.conf"
+    settings.write_text("authorization { users: [{user: u, password: p, permissions: {publish: other}}] }\n")
+    with (
+        servers.nats(tmp_path, "-c", str(settings)) as url,
+        closing(connect("nats", Place(url.replace("//", "//u:p@"), "dead"))) as held,
+    ):
+        monkeypatch.setattr(nats, "TIMEOUT_S", 1)
+        with pytest.raises(Unreachable, match=r"(?i)stream\.info\.dead"):
+            held.depth()
