@@ -193,7 +193,7 @@ def test_a_name_with_a_dot_is_the_only_subject_of_a_stream(world: NatsWorld) -> 
     place = Place(world.url, "alone.dead")
     world.put(place, (b"{}", (), None, "evt-1"))
     with closing(nats.JetStream(place)) as held:
-        assert [each.message_id for each in held.look("", 10).found] == ["evt-1"]
+        assert [each.message_id for each in held.look("", 10).messages] == ["evt-1"]
     for subject, named in (("shared.dead", "SHARED"), ("missing.dead", "missing")):
         with closing(connect("nats", Place(world.url, subject))) as other, pytest.raises(NoSuchPlace, match=named):
             other.depth()
