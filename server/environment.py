@@ -12,6 +12,8 @@ from urllib.parse import parse_qsl, unquote, urlsplit
 
 TRUE = frozenset({"1", "true", "yes", "on"})
 FALSE = frozenset({"0", "false", "no", "off", ""})
+ENTRY = re.compile(r"""^[ \t]*(?:(\w+)=(?:'([^'\0]*)'|"([^"\0]*)"|(?!['"])([^\0\n]*?))|#.*|(\S.*))[ \t]*$""", re.M)
+"""In a file of settings: a name with its value in one of three forms, a comment, or anything else."""
 
 
 class BadEnvironment(Exception):
@@ -58,17 +60,19 @@ def require_keys(name: str, *keys: str) -> None:
 
 
 def read_file(file: Path) -> dict[str, str]:
-    """Read lines of NAME=value. Values may be in quotes, and nothing in them is replaced."""
+    """Read lines of NAME=value. A value in quotes may have several lines. Nothing in a value is replaced."""
     try:
-        lines = file.read_text(encoding="utf-8-sig").splitlines()
+        text = file.read_text(encoding="utf-8-sig")
     except (OSError, ValueError) as problem:
         raise BadEnvironment(f"{file} cannot be read: {getattr(problem, 'strerror', 'it is not UTF-8')}") from None
     values = {}
-    for at, line in enumerate(map(str.strip, lines), 1):
-        if found := re.fullmatch(r"""(\w+)=(["']?)([^\0]*)\2""", line):
-            values[found[1]] = found[3]
-        elif line and not line.startswith("#"):
-            raise BadEnvironment(f"Line {at} of {file} is not NAME=value.")
+    for found in ENTRY.finditer(text):
+        name, single, double, plain, wrong = found.groups("")
+        if wrong:
+            at = text.count("\n", 0, found.start()) + 1
+            raise BadEnvironment(f"Line {at} of {file} is not NAME=value, or its quotes don't match.")
+        if name:
+            values[name] = single or double or plain
     return values
 
 

@@ -24,6 +24,9 @@ EMAIL_URL=smtp://mail.example
 BEHIND_PROXY=1
 HSTS_SUBDOMAINS=1
 HSTS_PRELOAD=1
+OIDC_GROUPS='{{
+  "engineering": []
+}}'
 """
 
 
@@ -80,7 +83,7 @@ def test_the_bill_of_materials_names_versions_and_licences(run):
 
 
 @pytest.mark.parametrize(
-    ("line", "cause"), [("SIGNING_KEY=abc", "SIGNING_KEY"), ("WORKER_PROCESSES=0", "WORKER_"), ("no value", "Line 12")]
+    ("line", "cause"), [("SIGNING_KEY=abc", "SIGNING_KEY"), ("WORKER_PROCESSES=0", "WORKER_"), ("no value", "Line 15")]
 )
 def test_a_wrong_setting_is_named_in_one_line(run, line, cause):
     done = run("check", more=line)

@@ -26,7 +26,9 @@ def test_the_chart_fits_the_schemas_of_kubernetes(tmp_path):
     import kubernetes_validate
 
     values = tmp_path / "values.yaml"
-    values.write_text("{ingress: {enabled: true}, settings: {HSTS_SECONDS: 63072000, BEHIND_PROXY: 0}}")
+    values.write_text(
+        "{ingress: {enabled: true}, settings: {HSTS_SECONDS: 63072000, BEHIND_PROXY: 0, OIDC_GROUPS: {all: []}}}"
+    )
     linted = run("helm", "lint", "--strict", CHART, NEEDED, f"--values={values}")
     assert linted.returncode == 0, linted.stdout
     found = list(yaml.safe_load_all(run("helm", "template", "one", CHART, NEEDED, f"--values={values}").stdout))
@@ -37,6 +39,7 @@ def test_the_chart_fits_the_schemas_of_kubernetes(tmp_path):
         if pod := each["spec"].get("template"):
             settings = {one["name"]: one.get("value") for one in pod["spec"]["containers"][0]["env"]}
             assert (settings["HSTS_SECONDS"], settings["BEHIND_PROXY"]) == ("63072000", "0")
+            assert json.loads(settings["OIDC_GROUPS"]) == {"all": []}
 
 
 @pytest.mark.parametrize("wrong", ["host=", "web.replica=3"])

@@ -12,12 +12,15 @@ image:
 host: ""
 
 # An existing Secret. Each key is a setting: SECRET_KEY, SIGNING_KEY, REDIS_URL, DATABASE_URL of the application role,
-# and others such as EMAIL_URL or METRICS_TOKEN.
+# and others such as EMAIL_URL, METRICS_TOKEN or OIDC_CLIENT_SECRET.
 secret: registry
 # An existing Secret with DATABASE_URL of the tables' owner. Only the migration job reads it.
 ownerSecret: registry-owner
 
-# Any other settings of docs/reference/settings.md, such as BROKER_NETWORKS: 10.1.0.0/16:5672
+# Any other settings of docs/reference/settings.md, such as:
+#   BROKER_NETWORKS: 10.1.0.0/16:5672
+#   OIDC_ISSUER: https://id.example.com/realms/acme
+#   OIDC_GROUPS: {payments-dev: ["role:architects", "team:payments"]}
 settings: {}
 
 # Each pod runs one front and WEB_PROCESSES web processes.

@@ -7,7 +7,7 @@ from django.conf import settings
 from django.contrib.sessions.models import Session
 from django.utils import timezone
 
-from registry.models import Notice
+from registry.models import Notice, SignIn
 
 MAIL_FILES_KEPT = timedelta(days=30)
 MAX_NOTICES_AT_ONCE = 100_000
@@ -16,6 +16,8 @@ MAX_NOTICES_AT_ONCE = 100_000
 def prune(*, at: datetime | None = None) -> None:
     now = at or timezone.now()
     Session.objects.filter(expire_date__lt=now).delete()
+    ended = SignIn.objects.exclude(session_key__in=Session.objects.values("pk"))
+    ended.filter(created_at__lt=now - timedelta(seconds=settings.SESSION_COOKIE_AGE)).delete()
     oldest = Notice.objects.order_by("pk").values("pk")[:MAX_NOTICES_AT_ONCE]
     Notice.objects.filter(pk__in=oldest, at__lt=now - timedelta(days=settings.NOTICE_RETENTION_DAYS)).delete()
     for file in Path(settings.STATE_DIR, "mail").glob("*.log"):

@@ -5,7 +5,7 @@ from datetime import timedelta
 from django.contrib.sessions.models import Session
 from django.utils import timezone
 
-from registry.models import Notice
+from registry.models import Notice, SignIn
 from registry.services.operations import clean_up
 
 
@@ -15,7 +15,9 @@ def test_each_is_kept_for_its_time(ann, settings, tmp_path):
     mail.parent.mkdir()
     mail.touch()
     Session.objects.create(session_key="one", expire_date=now + timedelta(hours=12))
+    SignIn.objects.create(person=ann, session_key="one", method="password", created_at=now - timedelta(days=1))
     Notice.objects.create(person=ann, at=now)
     for days, left in {0: (1, 1, 1), 29: (0, 1, 1), 179: (0, 0, 1), 181: (0, 0, 0)}.items():
         clean_up.prune(at=now + timedelta(days=days))
         assert (Session.objects.count(), mail.exists(), Notice.objects.count()) == left
+        assert SignIn.objects.count() == Session.objects.count()
