@@ -19,7 +19,9 @@ Criticality = Literal["critical", "high", "medium", "low"]
 class Shape(BaseModel):
     """A piece of an answer or of a request."""
 
-    model_config = ConfigDict(extra="forbid", use_attribute_docstrings=True, hide_input_in_errors=True)
+    model_config = ConfigDict(
+        extra="forbid", use_attribute_docstrings=True, hide_input_in_errors=True, defer_build=True
+    )
 
 
 class Fixable(Shape):

@@ -8,6 +8,8 @@ from celery.signals import worker_process_init
 from server import tracing
 
 os.environ.setdefault("DJANGO_SETTINGS_MODULE", "server.settings")
+# Django's checks import all views, which tasks don't need. `migrate` runs the same checks.
+os.environ.setdefault("CELERY_SKIP_CHECKS", "1")
 
 app = Celery("registry")
 app.config_from_object("django.conf:settings", namespace="CELERY")

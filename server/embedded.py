@@ -17,6 +17,8 @@ from server.unprivileged import own_folder, unprivileged
 FORGETFUL = (
     *("fsync=off", "synchronous_commit=off", "full_page_writes=off", "max_connections=200"),
     *("autovacuum=off", "wal_level=minimal", "max_wal_senders=0"),
+    # Without autovacuum, every search would read up to 4 MB of entries that earlier tests rolled back.
+    "gin_pending_list_limit=64kB",
 )
 
 

@@ -1,5 +1,6 @@
 """Starts real servers once for all tests, before Django reads its settings. All xdist workers share them."""
 
+import builtins
 import gc
 import os
 import secrets
@@ -14,6 +15,7 @@ from hypothesis import HealthCheck, settings
 from server import template_database
 from server.embedded import FORGETFUL, Postgres, Valkey
 
+PLAIN_IMPORT = builtins.__import__
 PREFIX = "registry-tests-"
 # Use the same examples in each run. `--hypothesis-profile=explore` searches for new ones.
 settings.register_profile(
@@ -39,7 +41,8 @@ def pytest_load_initial_conftests(early_config: pytest.Config, args: list[str]) 
 
 def pytest_collection_finish() -> None:
     """Exclude imported modules from garbage collection, because they are needed until the end."""
-    gc.collect()
+    # pact-python wraps every import statement twice, to warn of a style of importing it.
+    builtins.__import__ = PLAIN_IMPORT
     gc.freeze()
     gc.set_threshold(100_000, 50, 100)
 

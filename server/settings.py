@@ -4,7 +4,7 @@ import sys
 from pathlib import Path
 from typing import Any
 
-from server import single_sign_on
+from server import garbage_collection, single_sign_on
 from server.environment import (
     BadEnvironment,
     database,
@@ -20,6 +20,8 @@ from server.environment import (
     words,
 )
 from server.places import PROJECT, servers_folder, socket_folder, state_folder
+
+garbage_collection.tune()
 
 BASE_DIR = PROJECT
 MODE = env("MODE", "development")

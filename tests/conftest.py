@@ -2,6 +2,9 @@
 
 import os
 from collections.abc import Callable, Iterator
+from contextlib import ExitStack
+from pathlib import Path
+from tempfile import TemporaryDirectory
 from typing import Any
 
 import pytest
@@ -12,6 +15,17 @@ from pytest_django import DjangoDbBlocker
 from registry.models import Integration, Membership, Person, Review, Revision
 from server import template_database
 from tests import database, landscape, states
+from tests.registry.dead_letters.brokers import servers
+
+
+def pytest_configure(config: pytest.Config) -> None:
+    """When all tests run, start one RabbitMQ for all workers."""
+    is_selection = config.option.file_or_dir or config.option.markexpr or config.option.keyword
+    if not is_selection and config.getoption("numprocesses", None) and servers.RABBITMQ.exists():
+        stack = ExitStack()
+        config.add_cleanup(stack.close)
+        home = Path(stack.enter_context(TemporaryDirectory()))
+        os.environ[servers.SHARED_RABBITMQ] = stack.enter_context(servers.rabbitmq(home))
 
 
 @pytest.fixture(scope="session")

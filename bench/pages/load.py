@@ -136,7 +136,7 @@ def make_place(count: int) -> Place:
     for each in people:
         each.set_unusable_password()
     Person.objects.bulk_create(people)
-    people[0].groups.add(Group.objects.get(name="architects"))
+    people[0].groups.add(Group.objects.get(name="lead-architects"))
     made = Team.objects.bulk_create(
         Team(slug=records.team_slug(n), name=records.team_slug(n).replace("-", " ").capitalize()) for n in range(teams)
     )

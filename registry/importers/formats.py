@@ -73,7 +73,7 @@ def _yaml_names(text: str) -> Iterable[str]:
     if first is None:
         return
     indent = len(first[1])
-    for line in text[first.start() :].split("\n"):
+    for line in set(text[first.start() :].split("\n")):
         if (
             len(line) > indent
             and not line[indent].isspace()

@@ -19,7 +19,8 @@ _JSON_TOKENS = re.compile(r'"[^"\\]*(?:\\.[^"\\]*)*"|[\[,]\s*|[\]{}:]|\n', re.DO
 _COMMENT = r"//[^\n]*|/\*.*?(?:\*/|\Z)"
 _IS_JSON = re.compile(rf"(?:\s|{_COMMENT})*+[\[{{]", re.DOTALL)
 _BESIDE_JSON = re.compile(
-    rf'(?P<string>"[^"\\]*(?:\\.[^"\\]*)*"?)|{_COMMENT}|,(?=(?:\s|{_COMMENT})*+[\]}}])', re.DOTALL
+    rf'(?P<string>"[^"\\]*(?:\\.[^"\\]*)*"?)|(?:{_COMMENT})(?:[ \n]*+(?:{_COMMENT}))*+|,(?=(?:\s|{_COMMENT})*+[\]}}])',
+    re.DOTALL,
 )
 _LOADER: Any = getattr(yaml, "CSafeLoader", yaml.SafeLoader)
 
@@ -103,7 +104,11 @@ def _read_json(text: str) -> tuple[Any, str]:
 
 def without_comments(text: str) -> str:
     """Remove comments and trailing commas, which some editors allow in JSON. Positions in the text stay the same."""
-    return _BESIDE_JSON.sub(lambda found: found["string"] or re.sub(r"[^\n]", " ", found[0]), text)
+    return _BESIDE_JSON.sub(lambda found: found["string"] or _blanked(found[0]), text)
+
+
+def _blanked(text: str) -> str:
+    return "\n".join([" " * len(line) for line in text.split("\n")])
 
 
 def _unescaped(step: str) -> str:

@@ -1,15 +1,25 @@
 """Users and teams."""
 
 from functools import cached_property
+from typing import Any
 
-from django.contrib.auth.models import AbstractUser, Permission
-from django.db import models
+from django.contrib.auth.models import AbstractUser
+from django.db import connection, models
 from django.db.models import Q
+from django.db.models.expressions import RawSQL
 
 from .checks import SLUG
 
 INTERNAL_ONLY = ("manage_catalog", "write_any_record")
 """Permissions that have no effect for external users, because they reach beyond their own teams."""
+# Almost every request asks this, and the ORM takes longer to write it than PostgreSQL to answer it.
+_GRANTED = """
+    SELECT codename FROM auth_permission WHERE id = ANY(ARRAY(
+        SELECT permission_id FROM registry_person_user_permissions WHERE person_id = %s
+        UNION ALL SELECT permission_id FROM auth_group_permissions
+        WHERE group_id = ANY(ARRAY(SELECT group_id FROM registry_person_groups WHERE person_id = %s))))
+    AND (SELECT app_label FROM django_content_type WHERE id = content_type_id) = 'registry' AND codename <> ALL(%s)
+"""
 
 
 def granted(codename: str) -> Q:
@@ -40,16 +50,21 @@ class Person(AbstractUser):
     @cached_property
     def is_restricted(self) -> bool:
         """Whether the user sees only their own teams' integrations. An auditor from another company sees all."""
-        return self.is_external and not self.grants("audit").exists()
+        return self.is_external and "audit" not in self.granted()
 
-    def granted(self) -> models.QuerySet[Permission]:
+    def granted(self) -> frozenset[str]:
         """The user's permissions of the registry, granted directly or through a group. Superusers have none."""
-        found = Permission.objects.filter(Q(user=self) | Q(group__user=self), content_type__app_label="registry")
-        return found.exclude(codename__in=INTERNAL_ONLY) if self.is_external else found
+        with connection.cursor() as cursor:
+            cursor.execute(_GRANTED, self._granted_parameters())
+            return frozenset(codename for (codename,) in cursor.fetchall())
 
-    def grants(self, codename: str) -> models.QuerySet[Permission]:
-        """Select this permission of the registry if the user has it."""
-        return self.granted().filter(codename=codename)
+    def has_any(self, *codenames: str) -> Q:
+        """The condition that the user has one of these permissions, as a part of another query."""
+        parameters = (*self._granted_parameters(), list(codenames))
+        return Q(RawSQL(f"EXISTS ({_GRANTED} AND codename = ANY(%s))", parameters, models.BooleanField()))  # noqa: S611
+
+    def _granted_parameters(self) -> tuple[Any, ...]:
+        return self.pk, self.pk, list(INTERNAL_ONLY) if self.is_external else []
 
 
 class Team(models.Model):

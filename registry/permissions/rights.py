@@ -31,14 +31,14 @@ GROUPS = {
 
 def holds(person: Person, codename: str) -> bool:
     """Whether the user has the permission, directly or through a group."""
-    return bool(person.is_active and person.pk and person.grants(codename).exists())
+    return codename in held(person)
 
 
 def held(person: Person) -> frozenset[str]:
     """Return all permissions of the registry that the user has, with one query."""
     if not (person.is_active and person.pk):
         return frozenset()
-    return frozenset(person.granted().values_list("codename", flat=True))
+    return person.granted()
 
 
 def may_read(person: Person) -> bool:
@@ -64,10 +64,10 @@ def readable_sources(person: Person) -> QuerySet[DeadLetterSource]:
     """
     teams = Membership.objects.filter(person=person).values("team__slug")
     party = IndexedParty.objects.filter(revision=OuterRef("integration__in_force"), team_slug__in=teams)
-    reads_all = person.granted().filter(codename__in=("redrive_letters", "reveal_letters", "audit"))
+    reads_all = person.has_any("redrive_letters", "reveal_letters", "audit")
     waiting = RedriveJob.objects.filter(source=OuterRef("pk"), state=RedriveJob.State.AWAITING_APPROVAL)
-    approves = Exists(waiting) & Exists(person.grants("approve_revision"))
-    return DeadLetterSource.objects.filter(_is_open_to(person) | Exists(reads_all) | Exists(party) | approves)
+    approves = Exists(waiting) & person.has_any("approve_revision")
+    return DeadLetterSource.objects.filter(_is_open_to(person) | reads_all | Exists(party) | approves)
 
 
 def may_read_messages(person: Person, source: int) -> bool:
@@ -83,15 +83,20 @@ def may_change(person: Person) -> bool:
 def editable_integrations(person: Person) -> QuerySet[Integration]:
     """Select the integrations that the user may edit. In strict mode, architects edit those of their own teams."""
     own = Q(pk__in=scoping.own_integrations(person))
-    reach = _is_open_to(person) | Exists(person.grants("write_any_record")) | own
-    return Integration.objects.filter(Exists(person.grants("write_record")), reach)
+    reach = _is_open_to(person) | person.has_any("write_any_record") | own
+    return Integration.objects.filter(person.has_any("write_record"), reach)
 
 
 def may_edit(person: Person, integration: Integration | None = None) -> bool:
     """Whether the user may edit this design record, or without one, whether they are an architect."""
-    if integration is None:
-        return holds(person, "write_record")
-    return person.is_active and editable_integrations(person).filter(pk=integration.pk).exists()
+    mine = held(person)
+    if "write_record" not in mine:
+        return False
+    return (
+        integration is None
+        or "write_any_record" in mine
+        or editable_integrations(person).filter(pk=integration.pk).exists()
+    )
 
 
 def _is_open_to(person: Person) -> Q:

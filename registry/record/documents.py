@@ -78,8 +78,11 @@ def parse_section(section: str, value: Any, *, most_problems: int = MAX_PROBLEMS
 
 def dump(value: Any) -> Any:
     """Convert a record or part to plain data, without empty fields."""
+    if type(value) in (str, int, bool):
+        return value
     if isinstance(value, Part):
-        pairs = ((name, dump(getattr(value, name))) for name in type(value).model_fields)
+        fields = vars(value)
+        pairs = ((name, dump(fields[name])) for name in value.__pydantic_fields__ if fields[name] not in (None, ()))
         return {name: each for name, each in pairs if each not in (None, {}, [])}
     if isinstance(value, tuple | list):
         return [dump(each) for each in value]

@@ -65,7 +65,7 @@ def test_a_question_waits_for_the_author_and_the_answer_for_whoever_asked(
 def test_among_several_who_write_a_word_of_one_does_not_wait_for_the_others(
     draft: Revision, ann: Person, zoe: Person, cora: Person
 ) -> None:
-    zoe.groups.add(landscape.group_of("architects"))
+    zoe.groups.add(landscape.group_of("lead-architects"))
     draft = revisions.save_section(draft, "sla", {"rto": "PT2H"}, by=zoe, if_match=draft.etag)
     thread = threads.open_thread(draft, path="sla", text="Is this so?", by=cora)
     assert [waits(each)["to_answer"] for each in (ann, zoe)] == [1, 1]

@@ -31,8 +31,8 @@ def draft(transactional_db: None) -> Revision:
     people = {name: landscape.person(name, name.title()) for name in ("cora", "paul", "ivy")}
     ada = landscape.person("ada", "Ada Adams", group="administrators")
     landscape.catalog(by=ada, **people)
-    ann = landscape.person("ann", "Ann Archer", group="architects")
-    landscape.person("ben", "Ben Osei", group="architects")
+    ann = landscape.person("ann", "Ann Archer", group="lead-architects")
+    landscape.person("ben", "Ben Osei", group="lead-architects")
     document = landscape.document()
     made = integrations.create(name="Orders to payments", slug="orders-to-payments", document=document, by=ann)
     assert made.current is not None

@@ -237,7 +237,7 @@ def test_whoever_signs_while_they_write_in_the_record_does_not_approve_it(
     race: Race, in_review: Review, sign: Callable[..., None], ann: Person, zoe: Person
 ) -> None:
     """zoe approves the version under review, while ann withdraws it and zoe herself edits it."""
-    zoe.groups.add(landscape.group_of("architects"))
+    zoe.groups.add(landscape.group_of("lead-architects"))
     sign(in_review, "author", "consumer_lead", "provider_lead", "platform")
     rounds = copies(in_review, ROUNDS)
     outcomes = Counter(
@@ -396,7 +396,7 @@ def test_two_who_save_at_once_lose_nothing_they_were_not_asked_about(
     race: Race, integration: Integration, ann: Person, zoe: Person, together: bool
 ) -> None:
     """Both users edit the same version. Each change is either saved, or its author is asked to resolve a conflict."""
-    zoe.groups.add(landscape.group_of("architects"))
+    zoe.groups.add(landscape.group_of("lead-architects"))
     fields = ("purpose", "purpose" if together else "impact_if_down")
     for turn in range(ROUNDS):
         draft = Revision.objects.select_related("integration").get(integration=integration)
@@ -523,7 +523,7 @@ def test_whoever_signs_on_a_page_while_the_role_is_taken_reads_who_may_sign(
 def test_whoever_approves_on_a_page_while_they_write_reads_why_not(
     race: Race, in_review: Review, sign: Callable[..., None], ann: Person, zoe: Person
 ) -> None:
-    zoe.groups.add(landscape.group_of("architects"))
+    zoe.groups.add(landscape.group_of("lead-architects"))
     sign(in_review, "author", "consumer_lead", "provider_lead", "platform")
     page = browse(zoe)
     rounds, came = copies(in_review, PAGE_ROUNDS), Counter[int]()

@@ -34,7 +34,7 @@ def setup() -> dict[str, str]:
     """Create integrations that are in force, and a token that can read their settings."""
     leads = {name: landscape.person(name, f"{name.title()} Lead") for name in ("cora", "paul", "ivy")}
     ada = landscape.person("ada", "Ada Adams", group="administrators")
-    ann = landscape.person("ann", "Ann Archer", group="architects")
+    ann = landscape.person("ann", "Ann Archer", group="lead-architects")
     zoe = landscape.person("zoe", "Zoe Zimmer", group="approvers")
     landscape.catalog(by=ada, **leads)
     roles = {"author": ann, "consumer_lead": leads["cora"], "provider_lead": leads["paul"], "platform": leads["ivy"]}

@@ -4,6 +4,8 @@ All modules that every run needs, except the project's own, are already imported
 starts a run, and the output is a line with its exit code.
 """
 
+import gc
+import importlib
 import json
 import os
 import sys
@@ -29,9 +31,16 @@ READ_ALREADY = (
     *(celery.app, django, graphql, httpcore, hypothesis, jsonschema),
     *(markdown_it, psycopg, pydantic, pytest, redis, yaml),
 )
+ALSO_READ = (
+    *("amqp", "boto3", "confluent_kafka", "cryptography.hazmat.primitives.asymmetric.ed25519", "django.contrib.admin"),
+    *("django.db.migrations", "httpx", "hypothesis.strategies", "nats", "pika", "pydantic.main", "requests"),
+)
 
 
 def main() -> int:
+    for name in ALSO_READ:
+        importlib.import_module(name)
+    gc.freeze()
     for line in sys.stdin:
         asked = json.loads(line)
         child = os.fork()

@@ -225,7 +225,7 @@ class Copy:
             source, target = PROJECT / name, self.folder / name
             # Keep the modification times, so that the compiled modules remain valid.
             if source.is_dir():
-                shutil.copytree(source, target, ignore=shutil.ignore_patterns("node_modules"))
+                shutil.copytree(source, target, ignore=shutil.ignore_patterns("node_modules", "jars"))
             else:
                 shutil.copy2(source, target)
         self.runner = self.launch()
@@ -258,7 +258,21 @@ class Copy:
         """Run these tests. Return pytest's exit code and output."""
         asks, answers = self.runner.stdin, self.runner.stdout
         assert asks and answers
-        arguments = ["-q", "-x", "-p", "no:cacheprovider", "-p", "no:xdist", *UNSAID, *names]
+        arguments = [
+            "-q",
+            "-x",
+            "-p",
+            "no:cacheprovider",
+            "-p",
+            "no:xdist",
+            "-p",
+            "no:anyio",
+            "-p",
+            "no:pytest_cov",
+            "--tb=line",
+            *UNSAID,
+            *names,
+        ]
         asked = {"log": str(self.log), "arguments": arguments, "environment": environment}
         asks.write(json.dumps(asked).encode() + b"\n")
         asks.flush()

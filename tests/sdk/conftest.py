@@ -103,7 +103,7 @@ def failing() -> Iterator[Provider]:
 def agreed(database: None, failing: Provider) -> Change:
     """An integration with 1.0 in force, which uses the URL of the failing provider."""
     ada = landscape.person("ada", "Ada Adams", group="administrators")
-    ann = landscape.person("ann", "Ann Archer", group="architects")
+    ann = landscape.person("ann", "Ann Archer", group="lead-architects")
     zoe = landscape.person("zoe", "Zoe Zimmer", group="approvers")
     cora, paul, ivy = (landscape.person(each, each.title()) for each in ("cora", "paul", "ivy"))
     landscape.catalog(by=ada, cora=cora, paul=paul, ivy=ivy)

@@ -35,7 +35,7 @@ def browser(client: Client, ann: Person, integration: Integration) -> Client:
 @pytest.fixture
 def ben(db: None) -> Person:
     """Another architect."""
-    return landscape.person("ben", "Ben Osei", group="architects")
+    return landscape.person("ben", "Ben Osei", group="lead-architects")
 
 
 def form(browser: Client, url: str) -> dict[str, str]:

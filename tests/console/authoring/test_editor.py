@@ -273,7 +273,7 @@ def every_spec() -> Iterator[fields.Spec]:
 @pytest.fixture
 def ben(db: None) -> Person:
     """Another architect."""
-    return landscape.person("ben", "Ben Osei", group="architects")
+    return landscape.person("ben", "Ben Osei", group="lead-architects")
 
 
 def save_meanwhile(draft: Revision, section: str, value: Any, *, by: Person) -> None:

@@ -76,7 +76,7 @@ def test_the_pages_count_their_queries(
 def test_a_file_is_seen_by_nobody_but_whoever_brought_it(browser: Client, name: str, mallory: Person) -> None:
     brought(browser, own("orders.openapi.yaml"))
     url = reverse(name, args=[Upload.objects.get().pk])
-    ben = landscape.person("ben", "Ben Osei", group="architects")
+    ben = landscape.person("ben", "Ben Osei", group="lead-architects")
     browser.force_login(ben)
     answer = browser.get(url)
     assert answer.status_code == 404

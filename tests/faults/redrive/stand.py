@@ -104,7 +104,7 @@ def furnish(topics: Sequence[str] = (TOPIC,)) -> None:
 
     people = {name: landscape.person(name, f"{name.title()} Lead") for name in ("cora", "paul", "ivy")}
     ada = landscape.person("ada", "Ada Adams", group="administrators")
-    ann = landscape.person("ann", "Ann Archer", group="architects")
+    ann = landscape.person("ann", "Ann Archer", group="lead-architects")
     zoe = landscape.person("zoe", "Zoe Zimmer", group="approvers")
     landscape.person("ops", "Otto Ops", group="on-call")
     landscape.catalog(by=ada, **people)

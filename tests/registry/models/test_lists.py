@@ -138,7 +138,7 @@ def test_a_list_takes_one_query_and_brings_both_revisions(
 def test_my_drafts_are_those_i_began_or_wrote_in(
     draft: Any, ann: Person, ada: Person, mallory: Person, django_assert_num_queries: Any
 ) -> None:
-    ada.groups.add(landscape.group_of("architects"))
+    ada.groups.add(landscape.group_of("lead-architects"))
     with django_assert_num_queries(1):
         assert [str(each.current) for each in Integration.objects.drafts_of(ann)] == ["0.1"]
     assert list(Integration.objects.drafts_of(ada)) == []

@@ -31,7 +31,9 @@ ROOT = os.environ.get("RABBITMQ_ROOT", "")
 """The root directory of another Debian release, to test with its version of RabbitMQ."""
 MAX_BYTES = 4_000_000
 """The maximum message size. It is small, so that tests with messages that are too large remain fast."""
-ERLANG_SPARE = "+S 1:1 +sbwt none"
+ERLANG_SPARE = "+S 1:1 +SDio 1 +sbwt none +sbwtdcpu none +sbwtdio none +P 32768 +t 262144"
+SHARED_RABBITMQ = "REGISTRY_TEST_RABBITMQ"
+"""The variable with the URL of the server that all workers use. Each start takes six seconds of processor time."""
 MOCK_KAFKA = """
 import sys, time
 from confluent_kafka import Consumer
@@ -164,7 +166,10 @@ class RabbitMQ:
 
 @contextmanager
 def rabbitmq(home: Path) -> Iterator[str]:
-    """Run a separate RabbitMQ, and yield its URL."""
+    """Yield the URL of the shared RabbitMQ, or run one if there is none."""
+    if shared := os.environ.get(SHARED_RABBITMQ):
+        yield shared
+        return
     server = RabbitMQ(home)
     try:
         server.start()

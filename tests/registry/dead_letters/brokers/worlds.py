@@ -6,6 +6,7 @@ import asyncio
 import ctypes
 import itertools
 import json
+import os
 import time
 from collections.abc import Awaitable, Callable, Iterator
 from pathlib import Path
@@ -104,7 +105,7 @@ class World:
 
 
 def name() -> str:
-    return f"orders.dead-{next(NUMBERS)}"
+    return f"orders.dead-{os.getpid()}-{next(NUMBERS)}"
 
 
 class RedisStreamsWorld(World):

@@ -321,7 +321,7 @@ def test_no_walk_through_the_life_of_a_record_breaks_what_must_hold(
     catalog: landscape.Catalog, ann: Person, cora: Person, paul: Person, ivy: Person, zoe: Person, mallory: Person
 ) -> None:
     cache.clear()
-    ben = landscape.person("ben", "Ben Brook", group="architects")
+    ben = landscape.person("ben", "Ben Brook", group="lead-architects")
     ben.groups.add(landscape.group_of("approvers"))
     mia = landscape.person("mia", "Mia Marsh")
     Membership.objects.create(team=catalog.teams["checkout"], person=mia)

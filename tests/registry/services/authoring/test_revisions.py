@@ -81,7 +81,7 @@ def test_only_an_architect_writes(draft: Revision, ann: Person, mallory: Person)
 
 def test_saving_replaces_the_document_and_tells_what_changed(draft: Revision, ann: Person, ada: Person) -> None:
     before = draft.etag
-    ada.groups.add(landscape.group_of("architects"))
+    ada.groups.add(landscape.group_of("lead-architects"))
     overview = landscape.DOCUMENT["overview"] | {"criticality": "medium"}
     saved = revisions.save(draft, landscape.document(overview=overview), by=ada, if_match=before)
     assert (saved.lock_version, saved.record.overview.criticality) == (2, "medium")
@@ -99,7 +99,7 @@ def test_saving_replaces_the_document_and_tells_what_changed(draft: Revision, an
 
 
 def test_saving_what_is_there_already_changes_nothing(draft: Revision, ada: Person) -> None:
-    ada.groups.add(landscape.group_of("architects"))
+    ada.groups.add(landscape.group_of("lead-architects"))
     moment = Integration.objects.get().updated_at
     saved = revisions.save(draft, landscape.document(), by=ada, if_match=draft.etag)
     assert saved.etag == draft.etag

@@ -181,7 +181,7 @@ def test_a_delegation_gives_no_second_role(
 def test_a_delegate_cannot_approve_what_either_wrote(draft: Revision, ann: Person, zoe: Person, mia: Person) -> None:
     mia.groups.add(landscape.group_of("approvers"))
     for each in (zoe, mia):
-        each.groups.add(landscape.group_of("architects"))
+        each.groups.add(landscape.group_of("lead-architects"))
     away(zoe, mia)
     draft = revisions.save_section(draft, "sla", {"rto": "PT4H"}, by=mia, if_match=draft.etag)
     review = submitted(draft, ann)

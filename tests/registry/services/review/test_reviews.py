@@ -160,7 +160,7 @@ def test_whoever_wrote_since_the_last_approval_does_not_approve(
     draft: Revision, ann: Person, zoe: Person, ada: Person
 ) -> None:
     """ann edits, zoe edits and ann submits. zoe is an approver, but can't approve her own changes."""
-    zoe.groups.add(landscape.group_of("architects"))
+    zoe.groups.add(landscape.group_of("lead-architects"))
     ada.groups.add(landscape.group_of("approvers"))
     draft = revisions.save_section(draft, "sla", {"rto": "PT4H"}, by=zoe, if_match=draft.etag)
     draft = revisions.save_section(draft, "sla", {"rto": "PT2H"}, by=ann, if_match=draft.etag)
@@ -191,7 +191,7 @@ def test_whoever_wrote_in_any_round_by_any_way_does_not_approve_a_later_one(
     review: Review, ann: Person, zoe: Person, write: Callable[[Revision, Person], object]
 ) -> None:
     """This also applies if nothing of the text remains, and another user edited and submitted it afterwards."""
-    zoe.groups.add(landscape.group_of("architects"))
+    zoe.groups.add(landscape.group_of("lead-architects"))
     for rto in ("PT8H", "PT9H"):
         reviews.withdraw(review, by=ann, reason="Better")
         draft = Revision.objects.select_related("integration").get(pk=review.revision_id)
@@ -206,7 +206,7 @@ def test_whoever_wrote_in_any_round_by_any_way_does_not_approve_a_later_one(
 
 
 def test_whoever_takes_a_proposed_value_wrote_it(review: Review, cora: Person, zoe: Person) -> None:
-    zoe.groups.add(landscape.group_of("architects"))
+    zoe.groups.add(landscape.group_of("lead-architects"))
     thread = threads.open_thread(review.revision, path="sla.rto", text="", proposal="PT2H", by=cora)
     threads.take(thread.comments.get(), by=zoe)
     after = Review.objects.open().get(revision=review.revision)
@@ -218,7 +218,7 @@ def test_whoever_takes_a_proposed_value_wrote_it(review: Review, cora: Person, z
 def test_whoever_wrote_before_the_last_approval_may_approve_again(
     approved: Integration, sign: Sign, ann: Person, zoe: Person, ada: Person
 ) -> None:
-    zoe.groups.add(landscape.group_of("architects"))
+    zoe.groups.add(landscape.group_of("lead-architects"))
     ada.groups.add(landscape.group_of("approvers"))
     first = _next_review(approved, zoe, submit=ann)
     sign(first, "author", "consumer_lead", "provider_lead", "platform")
