@@ -138,6 +138,12 @@ def mia(catalog: landscape.Catalog) -> Person:
 
 
 @pytest.fixture
+def ann_in_team(catalog: landscape.Catalog, ann: Person) -> None:
+    """Adds ann to the consumer team, whose members read its dead letters."""
+    Membership.objects.create(team=catalog.teams["checkout"], person=ann)
+
+
+@pytest.fixture
 def ada(made: states.Made) -> Person:
     """An administrator."""
     return made.get("ada") or states.person("ada")

@@ -61,7 +61,7 @@ FULL = [
     ("tags", {}, "", 3),
     ("list-views", {"page": "integrations"}, "", 4),
     ("audit-log", {}, "", 5),
-    ("audit-log", {}, "?chain=orders-to-payments", 9),
+    ("audit-log", {}, "?chain=orders-to-payments", 10),
     ("findings", {}, "", 5),
     ("findings", {}, "?rule=chain-retries&severity=warning", 5),
     ("rules", {}, "", 2),

@@ -27,6 +27,8 @@ from tests import letters
 from tests.api.conftest import Issue, Speak, with_token
 from tests.wording import wording
 
+pytestmark = pytest.mark.usefixtures("ann_in_team")
+
 SOURCES = "/api/v1/dead-letters"
 State = DeadLetter.State
 
@@ -70,9 +72,9 @@ def sent(letter: DeadLetter, by: Person) -> RedriveAttempt:
     )
 
 
-def test_sources_are_listed_with_what_was_last_seen(source: DeadLetterSource, speak: Speak, mallory: Person) -> None:
+def test_sources_are_listed_with_what_was_last_seen(source: DeadLetterSource, speak: Speak, mia: Person) -> None:
     DeadLetterSource.objects.update(depth=3)
-    [told] = speak(mallory).get(SOURCES).json()["items"]
+    [told] = speak(mia).get(SOURCES).json()["items"]
     assert told == {
         "id": source.pk,
         "integration": "orders-to-payments",

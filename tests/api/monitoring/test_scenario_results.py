@@ -106,7 +106,7 @@ def test_the_number_of_queries_is_fixed(
     with django_assert_num_queries(4):
         client.get(ADDRESS)
     for told in (results[:1], results):
-        with django_assert_num_queries(11):
+        with django_assert_num_queries(12):
             post(client, *told)
 
 

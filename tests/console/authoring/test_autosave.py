@@ -94,7 +94,7 @@ def test_an_autosave_that_changes_nothing_and_a_look_count_their_queries(
     browser: Client, django_assert_num_queries: DjangoAssertNumQueries
 ) -> None:
     typed = form(browser, OVERVIEW)
-    with django_assert_num_queries(14):
+    with django_assert_num_queries(15):
         autosave(browser, OVERVIEW, typed)
     with django_assert_num_queries(4):
         browser.get(f"{OVERVIEW}here/")
@@ -346,7 +346,7 @@ def test_text_is_checked_line_by_line_while_it_is_typed_and_not_saved(
         .replace("max_retries: 2", "max_retries: two")
     )
     lines = text.split("\n")
-    with django_assert_num_queries(8):
+    with django_assert_num_queries(9):
         answer = ask_yaml(browser, typed | {"text": text, "check": "1"})
     first = next(at for at, line in enumerate(lines, 1) if "lowest" in line)
     second = next(at for at, line in enumerate(lines, 1) if "max_retries: two" in line)

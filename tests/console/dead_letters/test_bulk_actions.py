@@ -80,12 +80,12 @@ def test_discarding_many_says_that_it_takes_two_and_how(
     assert not source.letters.exclude(state="open").exists()
 
 
-def test_what_cannot_be_asked_for_does_nothing(source: DeadLetterSource, client: Client, mallory: Person) -> None:
+def test_what_cannot_be_asked_for_does_nothing(source: DeadLetterSource, client: Client, mia: Person) -> None:
     letters.letter(source)
     assert client.get(address(source, act="explode")).status_code == 404
     assert client.get(address(source, since="yesterday"))["Location"].endswith("?since=yesterday")
     for odd in ({}, {"count": "x", "newest": "\x00"}, {"count": "9" * 40, "newest": "-1", "last": "9" * 40}):
         assert client.post(address(source), {"why": "x", **odd}).status_code == 409
-    other = browse(mallory)
+    other = browse(mia)
     assert other.get(address(source)).status_code == other.post(address(source), {"why": "x"}).status_code == 403
     assert source.letters.get().state == "open"

@@ -51,7 +51,7 @@ def test_a_cause_shows_what_broke_what_changed_before_and_what_to_do(
     group = DeadLetterGroup.objects.get()
     where = f"/dead-letters/{source.pk}/causes/{group.pk}/"
     client.force_login(oncall)
-    with django_assert_num_queries(13):
+    with django_assert_num_queries(15):
         page = client.get(where)
     assert page.context["advice"].action == "wait"
     assert page.context["newest"] == latest

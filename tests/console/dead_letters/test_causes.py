@@ -12,6 +12,8 @@ from tests.console.browsing import browse, text
 from tests.registry.dead_letters.failure_headers import samples
 from tests.wording import wording
 
+pytestmark = pytest.mark.usefixtures("ann_in_team")
+
 SPRING = (
     ("kafka_dlt-exception-fqcn", b"a.Broken"),
     ("kafka_dlt-exception-message", b"no stock"),

@@ -31,6 +31,8 @@ from tests.letters import taken
 from tests.registry.dead_letters.redrives import redriving
 from tests.wording import wording
 
+pytestmark = pytest.mark.usefixtures("ann_in_team")
+
 KEY, SAID = "order-of-cora", "cora@example.com has no card"
 MASKED = ["orderId", "dead-letter-reason"]
 PLACES = (

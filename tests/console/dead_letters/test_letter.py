@@ -13,6 +13,8 @@ from tests import database, landscape, letters
 from tests.console.browsing import browse, text
 from tests.wording import wording
 
+pytestmark = pytest.mark.usefixtures("ann_in_team")
+
 SECRET = "cora@example.com"
 
 
@@ -45,7 +47,7 @@ def test_an_edit_says_who_when_why_and_what(
 ) -> None:
     fixed(letter, oncall)
     client = browse(ann)
-    with django_assert_num_queries(14):
+    with django_assert_num_queries(3):
         shown = client.get(reverse("letter", args=[letter.pk]))
     said = text(shown)
     assert wording("fixed-1-otto-oncall-just-now") in said
@@ -71,7 +73,7 @@ def test_of_many_edits_the_newest_are_compared(
     for place in range(7):
         fixed(letter, oncall, headers=[("tenant", str(place))])
     client = browse(oncall)
-    with django_assert_num_queries(15):
+    with django_assert_num_queries(17):
         said = text(client.get(reverse("letter", args=[letter.pk])))
     assert said.count("Changed: Header tenant") == 3
     assert said.count(wording("what-it-changed-is-not-worked")) == 4

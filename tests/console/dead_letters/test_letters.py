@@ -18,6 +18,8 @@ from tests import letters
 from tests.console.browsing import browse, form, text
 from tests.wording import wording
 
+pytestmark = pytest.mark.usefixtures("ann_in_team")
+
 State = DeadLetter.State
 HOSTILE = '{"note": "<script>alert(1)</script> \u202egnp.exe", "email": "cora@example.com"}'.encode()
 
@@ -95,7 +97,7 @@ def test_a_source_says_what_its_letters_died_of(
         letters.letter(source, error_class=error)
     now = DeadLetter.objects.latest("pk").harvested_at
     DepthReading.objects.create(source=source, minute=now, messages=3, oldest_at=now - timedelta(hours=5))
-    with django_assert_num_queries(13):
+    with django_assert_num_queries(14):
         page = by_ann.get(reverse("source", args=[source.pk]))
     said = text(page)
     assert wording("timeouterror-the-design-says") in said
@@ -257,8 +259,8 @@ def test_chosen_letters_go_to_the_plan(source: DeadLetterSource, oncall: Person)
     )
 
 
-def test_who_is_not_on_call_looks_and_touches_nothing(source: DeadLetterSource, mallory: Person) -> None:
-    client, letter = browse(mallory), letters.letter(source, body=HOSTILE)
+def test_who_is_not_on_call_looks_and_touches_nothing(source: DeadLetterSource, mia: Person) -> None:
+    client, letter = browse(mia), letters.letter(source, body=HOSTILE)
     for name, key in (("source", source.pk), ("letters", source.pk), ("letter", letter.pk)):
         assert client.get(reverse(name, args=[key])).status_code == 200
     assert act(client, source, "archive", letter).status_code == 403

@@ -228,7 +228,7 @@ def test_the_second_sees_which_letters_were_edited_by_whom_why_and_what_that_cha
     page = client.get(address)
     assert wording("an-edited-letter-is-among-them") in text(page)
     assert f'href="/dead-letters/letters/{letter.pk}/#edit-{edit.pk}"' in page.content.decode()
-    with django_assert_num_queries(9):
+    with django_assert_num_queries(10):
         page = client.get(address, {"show": "edited"})
     assert [each.letter_id for each in page.context["page"].rows] == [letter.pk]
     assert "Otto Ops: Wrong tenant (body; header tenant)" in text(page)

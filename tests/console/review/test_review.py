@@ -147,7 +147,7 @@ def test_the_review_page_counts_its_queries(
 ) -> None:
     sign(review, "author", "provider_lead")
     browser = as_(cora)
-    with django_assert_num_queries(30):
+    with django_assert_num_queries(31):
         assert browser.get(REVIEW).status_code == 200
     with django_assert_num_queries(13):
         assert browser.get(sign_url("consumer_lead")).status_code == 200

@@ -96,9 +96,9 @@ def test_a_new_event_bears_a_new_id_everywhere(letter: DeadLetter, oncall: Perso
     assert (json.loads(now.body)["id"], dict(now.headers)["ce_id"]) == (edit.wire_id, edit.wire_id)
 
 
-def test_only_what_is_open_is_edited_by_who_may(letter: DeadLetter, oncall: Person, mallory: Person) -> None:
+def test_only_what_is_open_is_edited_by_who_may(letter: DeadLetter, oncall: Person, mia: Person) -> None:
     with pytest.raises(NotAllowed):
-        edits.edit(letter, body=body(total=2), headers=SHOWN, reason="Try", by=mallory)
+        edits.edit(letter, body=body(total=2), headers=SHOWN, reason="Try", by=mia)
     with pytest.raises(Conflict, match="No changes"):
         edits.edit(letter, body=body(email="ann@example.com", total=1), headers=SHOWN, reason="Try", by=oncall)
     actions.archive(letter.source, [letter.pk], why="Old", by=oncall)
@@ -112,11 +112,11 @@ def test_what_is_no_json_any_more_is_refused(letter: DeadLetter, oncall: Person)
         edits.edit(letter, body=b"{", headers=SHOWN, reason="Try", by=oncall)
 
 
-def test_a_hidden_value_is_seen_by_who_may_and_says_why(letter: DeadLetter, oncall: Person, mallory: Person) -> None:
-    shown = actions.shown(letter, by=mallory)
+def test_a_hidden_value_is_seen_by_who_may_and_says_why(letter: DeadLetter, oncall: Person, mia: Person) -> None:
+    shown = actions.shown(letter, by=mia)
     assert (shown.hidden, "example.com" in shown.body) == (("body/data/email",), False)
     with pytest.raises(NotAllowed):
-        actions.reveal(letter, "body/data/email", reason="Curious", by=mallory)
+        actions.reveal(letter, "body/data/email", reason="Curious", by=mia)
     with pytest.raises(Invalid, match="reason: is missing"):
         actions.reveal(letter, "body/data/email", reason="", by=oncall)
     with pytest.raises(Conflict, match=wording.pattern("nothing-is-hidden-there-2")):
