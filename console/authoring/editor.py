@@ -79,7 +79,7 @@ class Sheet:
 
 def edit_start(request: HttpRequest, slug: str) -> HttpResponse:
     """Redirect to the first section."""
-    return redirect("edit", slug, SECTIONS[0])
+    return redirect("edit", subject.find(slug).slug, SECTIONS[0])
 
 
 @never_cache

@@ -14,7 +14,7 @@ from django.db import OperationalError, connection, transaction
 from django.db.models import CharField, Value
 from django.db.models.functions import Concat
 
-from registry import permissions
+from registry import permissions, scoping
 from registry.models import Event, Person, Release, Revision, Tag
 from registry.record import labels, pointers
 from registry.search import fragments, words
@@ -353,7 +353,7 @@ def _tags(question: Question) -> Iterator[Hit]:
 
 def _people(question: Question) -> Iterator[Hit]:
     called = Concat("first_name", Value(" "), "last_name", Value(" "), "username", output_field=CharField())
-    found = Person.objects.filter(is_active=True).annotate(called=called)
+    found = scoping.people().filter(is_active=True).annotate(called=called)
     for each in question.terms:
         found = found.filter(called__unaccent__icontains=each.text)
     for each in question.without:

@@ -57,7 +57,7 @@ def test_every_route_has_a_row():
 
 def test_the_matrix_never_gives_external_users_anything_foreign():
     foreign = {row["external"].partition("/")[2] for row in MATRIX.values()}
-    assert foreign <= {"", "302", "401", "403", "404", "405"}
+    assert foreign <= {"", "401", "403", "404", "405"}
     assert {row["external"] for row in MATRIX.values() if row["external"].startswith("200/")} == {"200/404"}
 
 

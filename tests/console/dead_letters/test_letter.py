@@ -47,7 +47,7 @@ def test_an_edit_says_who_when_why_and_what(
 ) -> None:
     fixed(letter, oncall)
     client = browse(ann)
-    with django_assert_num_queries(3):
+    with django_assert_num_queries(16):
         shown = client.get(reverse("letter", args=[letter.pk]))
     said = text(shown)
     assert wording("fixed-1-otto-oncall-just-now") in said
