@@ -18,6 +18,7 @@ from console.templatetags.editing import plain
 from registry import permissions
 from registry.dead_letters import undecided
 from registry.models import Comment, Integration, Override, Person, RedriveJob, Review, Thread, Visit
+from registry.models.threads import involvement
 
 MAX_SHOWN = 20
 MAX_RECENT = 5
@@ -25,6 +26,7 @@ MAX_BURNING = 5
 OF_REVIEW = ("version", "due_at", "submitted_at", "integration__name", "integration__slug")
 SIZE = ("change_note", "changed_fields", "is_breaking", "revision__based_on")
 OF_REVISION = ("revision__major", "revision__minor", "revision__integration__name", "revision__integration__slug")
+OF_VISIT = ("at", *OF_REVISION, "review__version", "review__state")
 OF_OVERRIDE = ("integration__name", "integration__slug", "environment__name")
 OF_APPROVED = ("integration__name", "integration__slug", "revision__major", "revision__minor")
 NOW, LATE, DUE, TALK, NEWS = range(5)
@@ -40,6 +42,9 @@ class Waiting:
 
     def __bool__(self) -> bool:
         return bool(self.rows)
+
+
+NOTHING = Waiting((), "0")
 
 
 @dataclass(frozen=True, slots=True)
@@ -70,18 +75,14 @@ def inbox(request: HttpRequest) -> HttpResponse:
     drafts = _first(
         Integration.objects.drafts_of(by), "name", "slug", "purpose", "updated_at", "current__major", "current__minor"
     )
+    has_threads, has_visits = involvement(by)
     waiting = {
         "to_sign": _first(Review.objects.waiting_for(by), *OF_REVIEW, *SIZE),
         "to_second": _redrives_to_approve(by, held),
-        "to_answer": _first(Thread.objects.waiting_for(by), "path", *OF_REVISION),
-        "changed": _first(
-            Visit.objects.changed(by),
-            "at",
-            *OF_REVISION,
-            "review__version",
-            "review__state",
-            *_name_of("review__ended_by"),
-        ),
+        "to_answer": _first(Thread.objects.waiting_for(by), "path", *OF_REVISION) if has_threads else NOTHING,
+        "changed": _first(Visit.objects.changed(by), *OF_VISIT, *_name_of("review__ended_by"))
+        if has_visits
+        else NOTHING,
     }
     burning = undecided.longest(by, limit=MAX_BURNING)
     tasks = [
@@ -126,7 +127,7 @@ def _name_of(person: str) -> tuple[str, ...]:
 def _redrives_to_approve(by: Person, held: frozenset[str]) -> Waiting:
     """Return the redrives that `permissions.may_second` lets this user approve."""
     if not held & {"redrive_letters", "approve_revision"}:
-        return Waiting((), "0")
+        return NOTHING
     asked = RedriveJob.objects.filter(state=RedriveJob.State.AWAITING_APPROVAL).exclude(requested_by=by)
     place = ("source__integration__name", "source__broker__environment__name")
     return _first(
@@ -135,7 +136,7 @@ def _redrives_to_approve(by: Person, held: frozenset[str]) -> Waiting:
 
 
 def _submitted(by: Person) -> Waiting:
-    found = Review.objects.open().filter(submitted_by=by).prefetch_related("sign_offs")
+    found = Review.objects.open().filter(submitted_by=by).with_signed()
     return _first(found.order_by("submitted_at", "id"), *OF_REVIEW, "requirement")
 
 

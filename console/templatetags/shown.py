@@ -15,7 +15,7 @@ from django.utils.safestring import SafeString, mark_safe
 from console import charts, highlight, icons, policy_differences, visible_text
 from console.authoring import outline
 from console.dead_letters import redrive_progress
-from registry.models import IndexedParty, SignOff
+from registry.models import IndexedParty
 from registry.models.topics import Declaration
 from registry.record import base, labels
 from registry.record.monitoring import Metric
@@ -251,12 +251,6 @@ def _relative(age: timedelta, moment: datetime) -> str:
 def code(text: str | None, language: str = "json") -> SafeString:
     """Show source text with syntax highlighting."""
     return highlight.coloured(text or "", language)
-
-
-@register.filter
-def standing(sign_offs: Iterable[SignOff]) -> list[SignOff]:
-    """Return the signatures that are not voided."""
-    return [each for each in sign_offs if each.voided_at is None]
 
 
 @register.filter

@@ -108,6 +108,10 @@ class ReviewQuerySet(models.QuerySet["Review"]):
         of_teams = IndexedParty.objects.filter(team_slug__in=teams).order_by().values("revision")
         return self.open().filter(revision__in=of_teams.union(submitted.order_by().values("revision")))
 
+    def with_signed(self) -> "ReviewQuerySet":
+        """Add `signed`, the number of valid signatures."""
+        return self.annotate(signed=_Signatures("pk", role=""))
+
     def approved_lately(self) -> "ReviewQuerySet":
         """Select approved reviews, the latest first."""
         found = self.filter(state=Review.State.APPROVED).select_related("integration", "revision", "ended_by")
@@ -133,11 +137,11 @@ class ReviewQuerySet(models.QuerySet["Review"]):
 
 
 class _Signatures(models.Func):
-    """The number of a review's valid signatures in a role. Django takes milliseconds to build this as a subquery."""
+    """The number of a review's valid signatures in a role, or all for "". Much faster to build than a Subquery."""
 
     template = (
         '(SELECT count(*) FROM "registry_signoff" given'
-        " WHERE given.review_id = %(expressions)s AND given.role = '%(role)s' AND given.voided_at IS NULL)"
+        " WHERE given.review_id = %(expressions)s AND given.voided_at IS NULL AND '%(role)s' IN (given.role, ''))"
     )
     output_field = IntegerField()
 

@@ -10,6 +10,22 @@ from django.db.models import Q
 
 from .integrations import Integration
 
+KINDS = (
+    "alert",
+    "contract",
+    "environment",
+    "error",
+    "event",
+    "integration",
+    "operation",
+    "scenario",
+    "section",
+    "system",
+    "team",
+    "topic",
+)
+"""Each kind has its own index, so that a word that is common in one kind costs nothing in the others."""
+
 
 class SearchEntry(models.Model):
     """A search result: a part of an integration's newest record, or a catalog entry."""
@@ -31,7 +47,10 @@ class SearchEntry(models.Model):
                 fields=("pointer",), condition=Q(integration__isnull=True), name="search_entry_of_catalog_once"
             ),
         )
-        indexes = (GinIndex(fields=("vector",), name="search_entry_by_words"),)
+        indexes = (
+            GinIndex(fields=("vector",), name="search_entry_by_words"),
+            *(GinIndex(fields=("vector",), condition=Q(kind=each), name=f"search_{each}_by_words") for each in KINDS),
+        )
 
     def __str__(self) -> str:
         return f"{self.kind} {self.title}"

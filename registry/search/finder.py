@@ -55,16 +55,11 @@ CROSS JOIN LATERAL (
     FROM (
         SELECT id, integration_id, min(tier) AS tier, max(rank) AS rank, max(length) AS length
         FROM (
-            (SELECT id, integration_id, 0 AS tier, 0.0 AS rank, length(title) AS length FROM registry_searchentry
-             WHERE vector @@ (quote_literal('@in=' || asked.kind)::tsquery && %(exact)s::tsquery) LIMIT %(most)s)
-            UNION ALL
-            (SELECT id, integration_id, 1, ts_rank(vector, %(rank)s::tsquery, 1), length(title)
-             FROM registry_searchentry
-             WHERE vector @@ (quote_literal('@in=' || asked.kind)::tsquery && %(titled)s::tsquery) LIMIT %(most)s)
-            UNION ALL
-            (SELECT id, integration_id, 2, ts_rank(vector, %(rank)s::tsquery, 1), length(title)
-             FROM registry_searchentry
-             WHERE vector @@ (quote_literal('@in=' || asked.kind)::tsquery && %(fitting)s::tsquery) LIMIT %(most)s)
+            SELECT found.id, found.integration_id, tier, length(found.title) AS length,
+                   CASE tier WHEN 0 THEN 0 ELSE ts_rank(found.vector, %(rank)s::tsquery, 1) END AS rank
+            FROM (VALUES (0, %(exact)s::tsquery), (1, %(titled)s::tsquery), (2, %(fitting)s::tsquery))
+                AS wanted (tier, words)
+            CROSS JOIN LATERAL ({of_each_kind} LIMIT %(most)s) AS found
             LIMIT %(most)s
         ) AS candidate
         GROUP BY id, integration_id
@@ -76,6 +71,12 @@ CROSS JOIN LATERAL (
 JOIN registry_searchentry AS entry ON entry.id = best.id
 LEFT JOIN registry_integration AS integration ON integration.id = entry.integration_id
 ORDER BY asked.place, best.is_over NULLS FIRST, best.tier, best.rank DESC, best.length, best.id
+"""
+# PostgreSQL only uses the index of a kind if the statement names the kind. A query without words matches all its rows.
+OF_KIND = """
+SELECT id, integration_id, title, vector FROM registry_searchentry
+WHERE asked.kind = '{kind}' AND kind = '{kind}'
+    AND vector @@ CASE WHEN querytree(words) IN ('', 'T') THEN '@in={kind}'::tsquery && words ELSE words END
 """
 
 BEGUN = """
@@ -197,7 +198,9 @@ def _entries(question: Question, shown: int) -> list[Group]:
         return []
     asked = {**_asked(question, _begun(question)), "kinds": kinds, "most": MAX_WEIGHED, "shown": shown}
     with connection.cursor() as cursor:
-        cursor.execute(ENTRIES, asked)
+        cursor.execute(
+            ENTRIES.format(of_each_kind="UNION ALL".join(OF_KIND.format(kind=each) for each in kinds)), asked
+        )
         found = cursor.fetchall()
     groups = []
     for (kind, count), rows in groupby(found, key=itemgetter(0, 1)):

@@ -19,7 +19,7 @@ Count = Callable[..., Any]
 
 FULL = [
     # the page, and the exact number of its database queries
-    ("home", {}, "", 15),
+    ("home", {}, "", 14),
     ("integrations", {}, "", 11),
     ("integrations", {}, "?q=payments&state=active&type=synchronous&team=payments", 11),
     ("integration", {"slug": "orders-to-payments"}, "", 8),

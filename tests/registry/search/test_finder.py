@@ -256,7 +256,7 @@ def test_a_search_reads_the_index_of_words(ledger: Integration, ann: Person) -> 
 
     with connection.execute_wrapper(explain):
         answer("payments", ann)
-    assert plans[0].count("Bitmap Index Scan on search_entry_by_words") == 3
+    assert [kind for kind in finder.IN_ENTRIES if f"Index Scan on search_{kind}_by_words" not in plans[0]] == []
     assert "Seq Scan on registry_searchentry" not in plans[0]
 
 
