@@ -66,7 +66,8 @@ def _measure(visit: Visit, databases: Databases, rounds: int) -> dict[int, Cost]
 def _opener(visit: Visit, database: BaseDatabaseWrapper) -> Callable[[], tuple[float, int, int]]:
     with connected(database):
         client = Client()
-        client.force_login(Person.objects.get(username=visit.user))
+        if visit.user:
+            client.force_login(Person.objects.get(username=visit.user))
         address = visit.address()
     clock = processor_time.clock(database)
     headers = {"HX-Request": "true", "HX-Target": visit.part} if visit.part else {}

@@ -33,7 +33,7 @@ class Visit:
 def all_visits() -> list[Visit]:
     whole = _slug(WHOLE)
     return [
-        Visit(bare.NAME, lambda: bare.ADDRESS),
+        Visit(bare.NAME, lambda: bare.ADDRESS, user=""),
         Visit("inbox, an architect's", _at("home")),
         Visit("inbox, a lead's", _at("home"), user="cora"),
         Visit("list", _at("integrations")),
@@ -124,7 +124,8 @@ def _event() -> str:
 
 
 def _newest_hash() -> str:
-    return Revision.objects.order_by("-pk").values_list("content_hash", flat=True)[0]
+    usual = Revision.objects.exclude(integration__slug=records.LARGE)
+    return usual.order_by("-pk").values_list("content_hash", flat=True)[0]
 
 
 def _difference() -> str:
