@@ -16,8 +16,6 @@ BUDGET = "error_budget"
 """The `metric` label of alerts about the error budget."""
 CHECK = "synthetic_check"
 """The `metric` label of alerts about synthetic checks."""
-CALLING = ("synchronous", "bidirectional", None)
-"""The types of integrations that call a provider."""
 BURN_RATES = (
     (Decimal("14.4"), "1h", "5m", "critical"),
     (Decimal(6), "6h", "30m", "high"),
@@ -74,8 +72,7 @@ def alerts(subject: Subject) -> Iterator[Alert | LeftOut]:
         if metric.condition or metric.threshold:
             yield _alert(subject, metric, metric.name)
     yield from _burn_rates(subject)
-    if subject.record.overview.type in CALLING:
-        yield _failed_check(subject)
+    yield _failed_check(subject)
 
 
 def recorded(subject: Subject) -> Iterator[tuple[str, str]]:

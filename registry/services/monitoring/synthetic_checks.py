@@ -122,6 +122,8 @@ def possible(integration: Integration, record: DesignRecord) -> list[Possible]:
     }
     passed = _passed([each.pk for each in checks.values()])
     brokers = amqp_brokers() if any(each.protocol == "amqp" for each in record.contracts) else {}
+    # Show names instead of addresses, which not every reader may see.
+    brokers = {key: tuple((name, f"broker:{name}") for name, _ in here) for key, here in brokers.items()}
     found = []
     for contract in record.contracts:
         for slug in environments_of(contract, list(environments)):

@@ -16,10 +16,13 @@ from django.utils import timezone
 from registry import probes
 from registry.errors import Conflict, Invalid, NotAllowed
 from registry.models import Event, Integration, Person, SyntheticCheck, SyntheticCheckHour, SyntheticCheckOutage
+from registry.monitoring.alerts import Alert, alerts
+from registry.monitoring.subject import Subject
 from registry.monitoring.synthetic_requests import SyntheticRequest
+from registry.record import DesignRecord
 from registry.services.live import release_checks
 from registry.services.monitoring import synthetic_checks, synthetic_runs
-from tests import landscape
+from tests import landscape, letters
 from tests.landscape import Catalog
 
 CONTRACT = "payments-api"
@@ -211,3 +214,30 @@ def test_what_may_not_be_started_is_refused(
     approved.save(update_fields=("state",))
     with pytest.raises(Conflict):
         synthetic_checks.start(approved, production, CONTRACT, path="/payments/1", by=ada)
+
+
+def with_amqp() -> dict[str, Any]:
+    document = letters.document()
+    published = {"name": "published", "protocol": "amqp", "definition": {"exchange": "orders", "routing_key": "a"}}
+    document["contracts"] = [landscape.document()["contracts"][0] | published | {"base_urls": [], "operations": []}]
+    document["overview"]["type"] = "asynchronous"
+    return document
+
+
+@pytest.mark.parametrize("design_document", [with_amqp()], ids=["AMQP"])
+def test_an_amqp_contract_is_checked_at_the_broker_of_its_environment(
+    approved: Integration, catalog: Catalog, ada: Person, provider: Provider, settings: Any
+) -> None:
+    production, settings.CHECK_NETWORKS = catalog.environments["production"], []
+    with pytest.raises(Invalid):
+        synthetic_checks.start(approved, production, "published", by=ada)
+    letters.broker(production, kind="rabbitmq", slug="main", url=provider.url.replace("http", "amqp"))
+    assert "127.0.0.1" in run_again(synthetic_checks.start(approved, production, "published", by=ada)).detail
+    found = synthetic_checks.find(approved, "production", "published")
+    assert found and found.request and found.request.url == "broker:main"
+
+
+def test_failed_checks_raise_an_alert_for_integrations_without_calls_too() -> None:
+    record = DesignRecord.model_validate({"overview": {"type": "asynchronous"}})
+    found = alerts(Subject("orders", "Orders", "1.0", record, (), ""))
+    assert [each.name for each in found if isinstance(each, Alert)] == ["IntegrationCheckFailed"]
