@@ -3,6 +3,7 @@
 import re
 from dataclasses import dataclass
 from datetime import timedelta
+from typing import Any
 from urllib.parse import quote
 
 from django.urls import URLResolver, get_resolver
@@ -22,7 +23,7 @@ from registry.models import (
 )
 from registry.services.authoring import revisions
 from registry.services.live import overrides
-from tests import landscape, letters, states
+from tests import database, landscape, letters, states
 
 KINDS = {
     "member": (),
@@ -61,6 +62,7 @@ QUERIES = {
     "/lists/integrations/labels/": "?act=tag&all=1",
 }
 """The query that a route needs, by its end."""
+_kept: dict[str, Any] = {}
 PARAMETER = re.compile(r"<(?:(\w+):)?(\w+)>")
 
 
@@ -90,7 +92,7 @@ def routes(patterns=None, prefix="/"):
 
 def set_up(kind):
     """Return a user of this kind, and the own and the foreign side."""
-    states.restore_demo()
+    own, foreign = sides()
     states.forget_caches()
     person = landscape.person("kim", "Kim Kerr")
     person.groups.set(map(landscape.group_of, KINDS.get(kind, ())))
@@ -98,11 +100,21 @@ def set_up(kind):
     person.save()
     if kind in IN_TEAM:
         Membership.objects.create(person=person, team=Team.objects.get(slug="customer"))
+    return person, own, foreign
+
+
+def sides():
+    """Create both sides the first time, and restore their rows afterwards."""
+    if _kept:
+        database.put_back(_kept["rows"])
+        return _kept["sides"]
+    states.restore_demo()
     own = side("orders-to-loyalty", "Own", system="loyalty-service", team="customer")
     foreign = side(
         "orders-to-payments", "Foreign", system="payment-service", team="payments", topics_of="delivery-slots"
     )
-    return person, own, foreign
+    _kept.update(rows=database.copied_rows(), sides=(own, foreign))
+    return own, foreign
 
 
 def side(slug, word, *, system, team, topics_of=""):

@@ -24,9 +24,11 @@ async ({ rules, judged }) => {
     if (!known.has(look) && !fresh.has(look)) fresh.set(look, element);
   }
 
+  // By default axe also parses all stylesheets again, which only its experimental rules need.
+  const preload = { assets: ["media"] };
   const found = [];
   const run = async (context, runOnly) => {
-    const { violations } = await axe.run(context, { runOnly, resultTypes: ["violations"], rules: { "color-contrast": { enabled: runOnly.type === "rule" } } });
+    const { violations } = await axe.run(context, { runOnly, preload, resultTypes: ["violations"], rules: { "color-contrast": { enabled: runOnly.type === "rule" } } });
     found.push(...violations.map((each) => `${each.id}: ${each.nodes[0].html.slice(0, 120)}`));
   };
   if (fresh.size) await run({ include: [...fresh.values()] }, { type: "rule", values: ["color-contrast"] });

@@ -28,6 +28,11 @@ WIDE, NARROW = {"width": 1440, "height": 900}, {"width": 390, "height": 844}
 STILL = {"reduced_motion": "reduce"}
 """Disables smooth scrolling, which would move elements away from the mouse."""
 ACCESSIBILITY = Path(__file__).with_name("accessibility.js").read_text(encoding="utf-8")
+FEWER_PROCESSES = (
+    *("--disable-gpu", "--in-process-gpu", "--disable-site-isolation-trials"),
+    "--js-flags=--max-optimized-bytecode-size=0,--single-threaded-gc,--min-semi-space-size=32",
+)
+"""Pages live for a second here, which is too short for helper processes and optimizing compilers to pay off."""
 RULES = ["wcag2a", "wcag2aa", "wcag21a", "wcag21aa", "wcag22aa"]
 
 
@@ -44,7 +49,7 @@ def browser() -> Iterator[Browser]:
         pytest.skip(reason)
     with sync_playwright() as playwright:
         flags = ["--no-sandbox", "--disable-dev-shm-usage", "--disable-background-networking"]
-        browser = playwright.chromium.launch(executable_path=path, args=flags)
+        browser = playwright.chromium.launch(executable_path=path, args=[*flags, *FEWER_PROCESSES])
         yield browser
         browser.close()
 

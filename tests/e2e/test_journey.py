@@ -237,6 +237,7 @@ PAGES = {
 
 ADMINISTRATORS_PAGES = {
     "account": "/account/",
+    "access": "/access/",
     "approval-rule": "/approval-rules/{rule}/",
     "approval-rule-new": "/approval-rules/new/",
     "webhooks": "/webhooks/",
