@@ -11,6 +11,7 @@ from django.test import Client
 from registry.models import Event, Person
 from registry.services.accounts import tokens
 from server.access import PERSONAL_ROUTES
+from tests import landscape
 from tests.access import company
 
 pytestmark = pytest.mark.django_db
@@ -65,7 +66,7 @@ def test_the_matrix_never_gives_external_users_anything_foreign():
 def test_each_kind_of_user_reads_what_the_matrix_says(kind):
     person, own, foreign = company.set_up(kind)
     client = Client() if kind == "anonymous" else signed_in(person)
-    statuses, texts = {}, {}
+    statuses, texts = {}, dict[str, str]()
     for route in company.routes():
         responses = {url: client.get(url) for url in dict.fromkeys((own.url(route), foreign.url(route)))}
         statuses[route] = "/".join(str(each.status_code) for each in responses.values())
@@ -116,7 +117,7 @@ def test_an_external_user_with_every_role_writes_nothing_foreign():
 
 def test_an_auditor_changes_nothing_even_with_other_roles():
     person, own, _ = company.set_up("operator")
-    person.groups.add(*map(company.landscape.group_of, ("auditors", "lead-architects")))
+    person.groups.add(*map(landscape.group_of, ("auditors", "lead-architects")))
     client = signed_in(person)
     urls = [own.url(route) for route in MATRIX if not route[1:].startswith(PERSONAL_ROUTES)]
     assert [url for url in urls if client.post(url).status_code != 403] == []

@@ -61,7 +61,7 @@ def test_joins_totals_and_handwritten_sql_are_limited(erik, foreign, ann):
     with request_of(erik), connection.cursor() as cursor:
         assert slugs() == ["orders-to-payments"]
         assert Revision.objects.count() == 1
-        assert [each.n for each in Integration.objects.annotate(n=Count("revisions"))] == [1]
+        assert [vars(each)["n"] for each in Integration.objects.annotate(n=Count("revisions"))] == [1]
         assert not Person.objects.filter(pk__in=Revision.objects.filter(integration=foreign).values("created_by"))
         cursor.execute("WITH RECURSIVE every AS (SELECT slug FROM registry_integration) SELECT * FROM every")
         assert cursor.fetchall() == [("orders-to-payments",)]

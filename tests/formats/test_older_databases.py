@@ -28,6 +28,8 @@ PROVE_AND_OPEN = """
 from django.core.management import call_command
 from django.test import Client
 from registry.models import Integration, Person, Release, SignOff
+from registry.services.accounts import access
+assert not access.is_strict()
 call_command("verify", "--all")
 call_command("verify_trail")
 assert SignOff.objects.count() == 7
