@@ -17,6 +17,7 @@ from django.db.models.functions import Concat
 from registry import permissions, scoping
 from registry.models import Event, Person, Release, Revision, Tag
 from registry.record import labels, pointers
+from registry.scoping.statements import restricted_user
 from registry.search import fragments, words
 from registry.search.fragments import Marked
 from registry.search.question import KINDS, Question, Term
@@ -78,6 +79,13 @@ SELECT id, integration_id, title, vector FROM registry_searchentry
 WHERE asked.kind = '{kind}' AND kind = '{kind}'
     AND vector @@ CASE WHEN querytree(words) IN ('', 'T') THEN '@in={kind}'::tsquery && words ELSE words END
 """
+# An external user sees few entries. Checking each of them is faster than reading everyone's matches from an index.
+VISIBLE = """
+WITH visible AS MATERIALIZED (
+    SELECT id, integration_id, kind, title, vector FROM registry_searchentry
+    WHERE integration_id = ANY (ARRAY(SELECT id FROM registry_integration)) OR integration_id IS NULL
+)"""
+OF_VISIBLE = "SELECT * FROM visible WHERE kind = asked.kind AND (numnode(words) = 0 OR vector @@ words)"
 
 BEGUN = """
 SELECT asked.text, near.text
@@ -198,9 +206,7 @@ def _entries(question: Question, shown: int) -> list[Group]:
         return []
     asked = {**_asked(question, _begun(question)), "kinds": kinds, "most": MAX_WEIGHED, "shown": shown}
     with connection.cursor() as cursor:
-        cursor.execute(
-            ENTRIES.format(of_each_kind="UNION ALL".join(OF_KIND.format(kind=each) for each in kinds)), asked
-        )
+        cursor.execute(_statement(kinds), asked)
         found = cursor.fetchall()
     groups = []
     for (kind, count), rows in groupby(found, key=itemgetter(0, 1)):
@@ -209,6 +215,12 @@ def _entries(question: Question, shown: int) -> list[Group]:
         groups.append((best[2] == EXACT, Group(kind, hits, count, count >= MAX_WEIGHED)))
     # Groups with an exact match of the name come first.
     return [group for _, group in sorted(groups, key=itemgetter(0), reverse=True)]
+
+
+def _statement(kinds: list[str]) -> str:
+    if restricted_user():
+        return VISIBLE + ENTRIES.format(of_each_kind=OF_VISIBLE)
+    return ENTRIES.format(of_each_kind="UNION ALL".join(OF_KIND.format(kind=each) for each in kinds))
 
 
 def _begun(question: Question) -> Words:

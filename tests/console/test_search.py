@@ -146,3 +146,15 @@ def test_the_box_in_the_bar_asks_for_everything(by_ann: Client) -> None:
 def test_a_list_without_a_match_leads_to_the_search(approved: Integration, by_ann: Client) -> None:
     page = by_ann.get(reverse("integrations"), {"q": "RATE LIMITED & more"})
     assert 'href="/search/?q=RATE%20LIMITED%20%26%20more"' in page.content.decode()
+
+
+def test_an_external_user_finds_in_their_own_integration_what_others_find(
+    client: Client, approved: Integration, cora: Person
+) -> None:
+    client.force_login(cora)
+    for query in ("payments", "in:contracts team:payments", "orders -zebra"):
+        found = []
+        for is_external in (False, True):
+            Person.objects.filter(pk=cora.pk).update(is_external=is_external)
+            found.append(list(client.get("/search/", {"q": query}).context["answer"].hits))
+        assert found[0] == found[1] != [], query
