@@ -118,7 +118,8 @@ def main() -> None:
         print(*site.errors()[:10], sep="\n")
     text = f"""## Many instances
 
-`python -m bench.fleet --write` on {datetime.now(UTC):%-d %B %Y}: {machine.describe()}; load {os.getloadavg()[1]:.1f}.
+`python -m bench.fleet --write` on {datetime.now(UTC):%-d %B %Y}: {machine.describe()}.
+The machine's load, including other work, was {os.getloadavg()[1]:.1f}.
 Fronts, PostgreSQL, its replica, Valkey and the simulated instances share this machine, without TLS. Every second front
 reads from the replica. Each instance has its own stream, and all use the same integration. After a release they read
 its settings over 64 connections per front. They send no reports. Times start with the request that makes the release,

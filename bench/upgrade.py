@@ -165,7 +165,8 @@ def main() -> int:
     rows = "\n".join(load.rows())
     text = f"""## Upgrade under load
 
-`python -m bench.upgrade --write` on {datetime.now(UTC):%-d %B %Y}: {machine.describe()}; load {os.getloadavg()[1]:.1f}.
+`python -m bench.upgrade --write` on {datetime.now(UTC):%-d %B %Y}: {machine.describe()}.
+The machine's load, including other work, was {os.getloadavg()[1]:.1f}.
 From commit {asked.commit} with the demo data, behind nginx without retries. Eight clients read settings, pages and
 the API, report instances, create integrations and make releases. A long transaction is in the way of the migrations.
 Afterwards, signatures and the audit log are verified.
