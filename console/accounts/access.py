@@ -30,6 +30,7 @@ def access(request: HttpRequest) -> HttpResponse:
     context = {
         "is_strict": modes.is_strict(),
         "may_manage": may_manage,
+        "may_read_people": may_manage or permissions.may_read_people(by),
         "roles": set(by.groups.values_list("name", flat=True)),
         "without_team": _architects_without_team()[:MAX_NAMED] if may_manage else [],
     }

@@ -21,13 +21,17 @@ SEARCHED = ("username", "first_name", "last_name", "email")
 
 
 def everyone(request: HttpRequest) -> HttpResponse:
+    by = signed_in(request)
+    may_manage = permissions.may_manage_catalog(by)
+    if not may_manage:
+        permissions.require_people_reader(by)
     memberships = Prefetch("memberships", Membership.objects.select_related("team").order_by("team__name"))
-    found = _people(request).prefetch_related("groups", memberships)
+    found = _with_sign_in().prefetch_related("groups", memberships)
     search = request.GET.get("q", "").replace("\x00", "")[:200]
     for word in search.split()[:8]:
         found = found.filter(Q(*((f"{field}__icontains", word) for field in SEARCHED), _connector=Q.OR))
     page = keyset(found, order="username", cursor=request.GET.get("cursor", ""))
-    return render(request, "console/accounts/people.html", {"page": page, "search": search})
+    return render(request, "console/accounts/people.html", {"page": page, "search": search, "may_manage": may_manage})
 
 
 def invite(request: HttpRequest) -> HttpResponse:
@@ -74,6 +78,10 @@ def invite_again(request: HttpRequest, key: int) -> HttpResponse:
 def _people(request: HttpRequest) -> QuerySet[Any]:
     """Select all users with how they sign in, if the signed-in user may manage them."""
     permissions.require_people_manager(signed_in(request))
+    return _with_sign_in()
+
+
+def _with_sign_in() -> QuerySet[Any]:
     return Person.objects.annotate(
         has_sso=Exists(SocialAccount.objects.filter(user=OuterRef("pk"))),
         has_app=Exists(AuthenticatorApp.objects.filter(person=OuterRef("pk"))),

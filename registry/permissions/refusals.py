@@ -54,6 +54,11 @@ def require_creator(by: Person) -> None:
         )
 
 
+def require_people_reader(by: Person) -> None:
+    if not rights.may_read_people(by):
+        raise NotAllowed("Only administrators and auditors can list people.", "Ask an administrator.")
+
+
 def require_people_manager(by: Person) -> None:
     if not rights.may_manage_catalog(by):
         raise NotAllowed("Only administrators can manage people.", "Ask an administrator.")

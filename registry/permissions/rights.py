@@ -51,6 +51,11 @@ def may_read_trail(person: Person) -> bool:
     return person.is_active and not person.is_restricted
 
 
+def may_read_people(person: Person) -> bool:
+    """Whether the user may list everyone's roles and ways to sign in: administrators and auditors."""
+    return bool(held(person) & {"manage_catalog", "audit"})
+
+
 def may_read_brokers(person: Person) -> bool:
     """Whether the user may see brokers with their addresses."""
     return person.is_active and not person.is_restricted

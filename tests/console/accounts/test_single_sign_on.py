@@ -1,18 +1,23 @@
 """Single sign-on against a real provider: accounts, groups, and proof for signatures."""
 
+import io
 import json
+import re
 from typing import Any
 
 import httpx
 import pytest
 from django.apps import apps
+from django.core.management import call_command
 from django.test import Client
 
-from registry.models import Person, SignOff
+from registry.models import Environment, Integration, Person, SignOff
 from registry.services.accounts import people
 from registry.services.accounts.people import Access
 from registry.services.review import reviews
-from tests import landscape
+from server.places import PROJECT
+from server.single_sign_on import group_mapping
+from tests import landscape, letters
 from tests.console.accounts.steps import is_signed_in, logged, mailed_link, sign_in
 from tests.console.browsing import browse, text
 from tests.tools import identity_provider
@@ -178,3 +183,40 @@ def test_a_review_that_ended_meanwhile_is_not_signed(provider, review, ann):
     url = start_signing(client, review)
     reviews.withdraw(review, by=ann, reason="Not ready")
     assert client.get(at_provider(url), follow=True).status_code == 409
+
+
+def test_a_company_is_set_up_as_the_guide_says_and_everyone_sees_their_part(running, settings, db):
+    guide = (PROJECT / "docs" / "guides" / "sign-in.md").read_text()
+    running.configure(settings, group_mapping(re.findall(r"OIDC_GROUPS='(.*?)'", guide, re.DOTALL)[0]))
+
+    def member_of(group):
+        running.knows(group, preferred_username=group, groups=[group])
+        return enter(group)
+
+    printed, ada = io.StringIO(), Client()
+    call_command("create_administrator", "ada", "--email", "ada@example.com", "--name", "Ada Adams", stdout=printed)
+    running.knows("ada", preferred_username="ada")
+    link = re.findall(r"/sign-in/invitation/\S+", printed.getvalue())[0]
+    ada.get(at_provider(target(ada.post(link, {"sso": "1"})), "ada"))
+    for team in ("checkout", "payments", "finance"):
+        assert ada.post("/teams/new/", {"slug": team, "name": team.title()}).status_code == 302
+
+    architect = member_of("payments-dev")
+    for slug, consumer in (("orders", "checkout"), ("ledger", "finance")):
+        parties = [{"role": "consumer", "team": consumer}, {"role": "provider", "team": "payments"}]
+        record = {"name": slug, "slug": slug, "document": {"parties": parties}}
+        assert architect.post("/api/v1/integrations", record, "application/json").status_code == 201
+    broker = letters.broker(Environment.objects.create(slug="production", name="Production"))
+    letter = letters.letter(letters.source(Integration.objects.get(slug="ledger"), broker))
+
+    def seen_by(client):
+        listed = [each["slug"] for each in client.get("/api/v1/integrations").json()["items"]]
+        pages = ("/integrations/ledger/", "/integrations/orders/edit/overview/", "/trail/", "/people/")
+        return listed, [client.get(each).status_code for each in (*pages, f"/dead-letters/letters/{letter.pk}/")]
+
+    both = ["ledger", "orders"]
+    assert seen_by(ada) == (both, [200, 403, 200, 200, 404])
+    assert seen_by(architect) == (both, [200, 200, 200, 403, 404])
+    assert seen_by(member_of("engineering")) == (both, [200, 403, 200, 403, 404])
+    assert seen_by(member_of("contractors")) == (["orders"], [404, 403, 403, 403, 404])
+    assert seen_by(member_of("internal-audit")) == (both, [200, 403, 200, 200, 200])
