@@ -9,12 +9,12 @@ from django.utils.safestring import SafeString, mark_safe
 
 MAX_COLOURED_LENGTH = 40_000
 _TOKENS = re.compile(
-    r"""(?P<k>"(?:\\.|[^"\\\n])*"(?=\s*:))"""
-    r"""|(?P<s>"(?:\\.|[^"\\\n])*")"""
+    r"""(?=["/#a-z\d-])(?:(?P<k>"(?:[^"\\\n]++|\\.)*+"(?=\s*:))"""
+    r"""|(?P<s>"(?:[^"\\\n]++|\\.)*+")"""
     r"""|(?P<c>//[^\n]*|/\*.*?\*/|\#[^\n]*)"""
     r"""|(?P<w>\b(?:true|false|null|service|rpc|returns|message|enum|repeated|optional|stream|oneof|syntax|package"""
     r"""|import|type|query|mutation|subscription|input|interface|scalar|union|extend|schema|option)\b)"""
-    r"""|(?P<n>(?<![\w.])-?\d+(?:\.\d+)?(?:[eE][+-]?\d+)?\b)""",
+    r"""|(?P<n>(?<![\w.])-?\d+(?:\.\d+)?(?:[eE][+-]?\d+)?\b))""",
     re.DOTALL,
 )
 
@@ -25,13 +25,9 @@ def coloured(text: str, language: str) -> SafeString:
         text = _laid_out(text)
     if len(text) > MAX_COLOURED_LENGTH:
         return conditional_escape(text)
-    pieces, end = [], 0
-    for match in _TOKENS.finditer(text):
-        pieces.append(escape(text[end : match.start()]))
-        pieces.append(f'<span class="{match.lastgroup}">{escape(match[0])}</span>')
-        end = match.end()
-    pieces.append(escape(text[end:]))
-    return mark_safe("".join(pieces))  # noqa: S308 - every piece was escaped
+    # Without quotes, escaping adds nothing that looks like a token. The result is for an element, not an attribute.
+    marked = _TOKENS.sub(lambda found: f'<span class="{found.lastgroup}">{found[0]}</span>', escape(text, quote=False))
+    return mark_safe(marked)  # noqa: S308 - the text was escaped
 
 
 def _laid_out(text: str) -> str:

@@ -58,7 +58,8 @@ def answer(
 
 def named(rows: Any) -> Sequence[Choice] | None:
     """Return slugs and names for a menu, or None if there are too many."""
-    found = list(rows.values_list("slug", "name")[: MAX_CHOICES + 1])
+    # Limit first, so that a large table isn't sorted for nothing.
+    found = list(rows.filter(pk__in=rows.order_by().values("pk")[: MAX_CHOICES + 1]).values_list("slug", "name"))
     return found if len(found) <= MAX_CHOICES else None
 
 

@@ -53,6 +53,7 @@ def _tags() -> list[Choice]:
 
 def _owners() -> list[Choice]:
     owned = Person.objects.filter(Exists(Integration.objects.filter(owner=OuterRef("pk")))).order_by("username")
+    owned = owned.only("username", "first_name", "last_name")
     return [(ME, "Me"), (NOBODY, "Nobody"), *((each.username, each.name) for each in owned[:MAX_CHOICES])]
 
 

@@ -17,7 +17,7 @@ _FENCE = re.compile(r"\s*(```+|~~~+)[^\n`]*\n")
 _KEY = re.compile(
     r"""([ \t]*)(?:"([^"\n]{1,200})"|'([^'\n]{1,200})'|([^\s"'#&*!|>%@`{\[,:][^:\n#]{0,200}?))[ \t]*:(?=\s|$)"""
 )
-_PASSED = re.compile(r"(?:[ \t]*(?:#[^\n]*)?\n|---[^\n]*\n|%[^\n]*\n)*")
+_PASSED = re.compile(r"(?:\n++|[ \t]*+(?:#[^\n]*+)?\n|---[^\n]*+\n|%[^\n]*+\n)*+")
 _ANY_KEY = re.compile(r"""["']?([$\w]{2,40})["']?\s*:""")
 OTHERS = (
     (("info", "item"), "a Postman collection", "Export the API as OpenAPI, and import that."),

@@ -158,6 +158,16 @@ class _Name:
     approves: bool
 
 
+def _approvers(person: Person, absent: list[int]) -> set[int]:
+    """Return who can approve: the user, and if they can, those of the absent users who can too."""
+    if "approve_revision" not in person.granted():
+        return set()
+    others = (
+        Person.objects.filter(granted("approve_revision"), pk__in=absent).values_list("pk", flat=True) if absent else ()
+    )
+    return {person.pk, *others}
+
+
 def _names(person: Person) -> list[_Name]:
     """Return the identities of the user. Evaluated first, so that the query for reviews only contains conditions that
     can be met.
@@ -170,7 +180,7 @@ def _names(person: Person) -> list[_Name]:
         "person", "team__slug", "is_lead", "team__is_platform"
     ):
         held[each].append((slug, is_lead, is_platform))
-    approvers = set(Person.objects.filter(granted("approve_revision"), pk__in=people).values_list("pk", flat=True))
+    approvers = _approvers(person, people[1:])
     own = held[person.pk]
     leads_any = any(is_lead for _, is_lead, _ in own)
     teams = {slug for slug, _, _ in own}
@@ -181,7 +191,7 @@ def _names(person: Person) -> list[_Name]:
             # A delegate must also lead a team, or belong to the team of the absent lead.
             frozenset(slug for slug, is_lead, _ in held[each] if is_lead and (leads_any or slug in teams)),
             any(is_platform for _, _, is_platform in held[each]) and any(is_platform for _, _, is_platform in own),
-            each in approvers and person.pk in approvers,
+            each in approvers,
         )
         for each in people
     ]

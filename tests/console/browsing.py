@@ -76,4 +76,4 @@ def form_in(piece: str) -> dict[str, str]:
 def text(page: Any) -> str:
     """Return the visible text of a page, as one line."""
     main = page.content.decode().split("<main", 1)[-1]
-    return " ".join(unescape(re.sub("<[^>]+>", " ", main)).split())
+    return " ".join(unescape(re.sub("<title>[^<]*</title></rect>|<[^>]+>", " ", main)).split())

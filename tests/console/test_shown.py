@@ -65,9 +65,9 @@ def test_coloured_source_is_escaped(text: str, language: str) -> None:
 
 def test_json_is_laid_out_and_coloured() -> None:
     assert highlight.coloured('{"a":[1,true,"b"]}', "json") == (
-        '{\n  <span class="k">&quot;a&quot;</span>: [\n    <span class="n">1</span>,\n'
+        '{\n  <span class="k">"a"</span>: [\n    <span class="n">1</span>,\n'
         '    <span class="w">true</span>,\n'
-        '    <span class="s">&quot;b&quot;</span>\n  ]\n}'
+        '    <span class="s">"b"</span>\n  ]\n}'
     )
 
 

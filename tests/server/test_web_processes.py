@@ -33,7 +33,7 @@ class Site:
             "HOST": "127.0.0.1",
             "PORT": str(port),
         }
-        self.started = []
+        self.started, self.is_starting = [], False
 
     def start(self, module):
         command = dying_with_parent([sys.executable, "-m", module], signal.SIGTERM)
@@ -49,8 +49,9 @@ class Site:
 
     def start_web(self):
         before = set(self.sockets())
-        process = self.start("server.web")
+        process, self.is_starting = self.start("server.web"), True
         wait_until(lambda: set(self.sockets()) - before)
+        self.is_starting = False
         return process
 
     def stop(self):
@@ -96,6 +97,8 @@ class Visitors(threading.Thread):
             while not self.is_over:
                 answer = client.get("/sign-in/") if self.asked % 2 else client.post("/api/v1/import", content=b"{}")
                 self.asked += 1
+                # Leave the processor to a process that is still importing its modules.
+                time.sleep(0.1 if self.site.is_starting else 0)
                 if answer.status_code not in (200, 401):
                     self.failed.append((answer.status_code, answer.text[:200]))
 

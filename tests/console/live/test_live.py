@@ -139,7 +139,7 @@ def test_an_older_release_is_served_again_with_a_reason(
     address = f"{LIVE}roll-back/?environment=staging&to=1"
     page = client.get(address)
     assert "time limit for the whole call 9 s → 10 s +11 %" in text(page)
-    sent = form(page)
+    sent = form(page, "roll-back")
     assert sent == {"seen": "2", "reason": ""}
     refused = client.post(address, sent)
     assert (refused.status_code, wording("is-missing-write-a-few-words") in refused.content.decode()) == (400, True)
