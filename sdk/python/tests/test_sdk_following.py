@@ -315,6 +315,8 @@ def test_an_override_forces_the_breaker_at_once(registry: Registry, connect: Con
     wait_until(lambda: registry.streams)
     registry.publish(2, endpoint="http://127.0.0.1:1", circuit_breaker={"forced": "open"})
     wait_until(lambda: integration.settings.release == 2)
+    # The first call comes after the report about the release, and needs a report of its own.
+    wait_until(lambda: told(registry)["release"] == 2)
     with pytest.raises(Exception, match="held open by an override"), integration.http("payments-api") as client:
         client.get("/")
     wait_until(lambda: told(registry)["breakers"].get("payments-api", {}).get("state") == "forced_open")

@@ -57,6 +57,11 @@ class Breaker:
                 self._become("open", now)
         self._look(rules, now)
 
+    @property
+    def last_state(self) -> State:
+        """The state at the last call or report, before time or new rules changed it."""
+        return self._shown
+
     def state(self, rules: Rules | None, now: float) -> tuple[State, float]:
         """Return the current state, and the time at which it began."""
         self._look(rules, now)

@@ -39,26 +39,27 @@ class Line:
         """Return a permit for one attempt, a wait, or the exception that rejects the attempt."""
         now = self._clock()
         with self._lock:
-            before, _ = self._breaker.state(contract.breaker, now)
-            permit = self._breaker.admit(contract.breaker, now)
-            if permit is None:
-                self._counters.rejected += is_first
-                return CircuitOpen(self.name, self._breaker.opens_again_in(contract.breaker, now))
-            full = self._limiter.take(contract.limits, now)
-            if full is None:
-                self._counters.calls += 1
-                self._counters.retries += not is_first
-                after, _ = self._breaker.state(contract.breaker, now)
-            else:
-                self._breaker.record(permit, None, contract.breaker, now)
+            before = self._breaker.last_state
+            answer = self._admit(contract, now, is_first=is_first)
+            after = self._breaker.last_state
+        if before != after:
+            self._changed()
+        return answer
+
+    def _admit(self, contract: Contract, now: float, *, is_first: bool) -> Permit | Wait | Exception:
+        permit = self._breaker.admit(contract.breaker, now)
+        if permit is None:
+            self._counters.rejected += is_first
+            return CircuitOpen(self.name, self._breaker.opens_again_in(contract.breaker, now))
+        full = self._limiter.take(contract.limits, now)
         if full is None:
-            if before != after:
-                self._changed()
+            self._counters.calls += 1
+            self._counters.retries += not is_first
             return permit
+        self._breaker.record(permit, None, contract.breaker, now)
         if full.limit.action == "wait":
             return Wait(full.room_in_s, full.limit.name)
-        with self._lock:
-            self._counters.rejected += is_first
+        self._counters.rejected += is_first
         return LimitReached(self.name, full.limit.name, full.limit.action, full.room_in_s)
 
     def leave(self, permit: Permit, contract: Contract, result: Answered | Failed | None) -> None:
@@ -66,7 +67,7 @@ class Line:
         now = self._clock()
         failed = None if result is None else counts_as_failure(contract, result)
         with self._lock:
-            before, _ = self._breaker.state(contract.breaker, now)
+            before = self._breaker.last_state
             self._breaker.record(permit, failed, contract.breaker, now)
             after, _ = self._breaker.state(contract.breaker, now)
             self._counters.failures += bool(failed)
