@@ -6,6 +6,7 @@ from typing import Any
 
 from registry.models import Integration
 from registry.record.findings import Finding
+from registry.rules.across import MAX_OTHERS
 
 from .statements import restricted_user
 from .tables import own_integrations
@@ -19,7 +20,7 @@ def redacted(found: list[Finding]) -> list[Finding]:
     hidden = _hidden(other.integration for each in found for other in each.others)
     return [
         replace(each, message=MESSAGE, fix=FIX, others=())
-        if any(other.integration in hidden for other in each.others)
+        if _is_hidden([other.integration for other in each.others], hidden)
         else each
         for each in found
     ]
@@ -30,10 +31,15 @@ def redacted_stored(found: list[dict[str, Any]]) -> list[dict[str, Any]]:
     hidden = _hidden(other["integration"] for each in found for other in each.get("others", ()))
     return [
         each | {"message": MESSAGE, "mend": FIX, "others": []}
-        if any(other["integration"] in hidden for other in each.get("others", ()))
+        if _is_hidden([other["integration"] for other in each.get("others", ())], hidden)
         else each
         for each in found
     ]
+
+
+def _is_hidden(others: list[str], hidden: set[str]) -> bool:
+    """A list of the maximum length may have been cut, while the message also describes the rest."""
+    return not hidden.isdisjoint(others) or (len(others) >= MAX_OTHERS and restricted_user() is not None)
 
 
 def _hidden(slugs: Iterable[str]) -> set[str]:

@@ -11,6 +11,7 @@ from django.db.models import Model
 from django.db.models.expressions import RawSQL
 
 from registry.models import Integration, Person
+from registry.rules.across import MAX_OTHERS
 
 _OWN = """
     SELECT integration.id FROM public.registry_membership membership
@@ -42,7 +43,7 @@ _OF_CHAIN = "chain IN (SELECT slug FROM scope_integration)"
 _SOURCES = f"FROM public.registry_deadlettersource WHERE {_OF_INTEGRATION}"
 _ENTRY = f"""({_OF_INTEGRATION} OR integration_id IS NULL AND (kind = 'environment' OR pointer IN (
     SELECT 'system/' || slug FROM scope_system UNION ALL SELECT 'team/' || slug FROM scope_team)))"""
-_SURVEY_FINDING = f"""{_OF_INTEGRATION} AND NOT EXISTS (
+_SURVEY_FINDING = f"""{_OF_INTEGRATION} AND jsonb_array_length(elsewhere) < {MAX_OTHERS} AND NOT EXISTS (
     SELECT FROM jsonb_array_elements(elsewhere) other
     WHERE other ->> 'integration' NOT IN (SELECT slug FROM scope_integration))"""
 

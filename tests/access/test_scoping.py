@@ -1,7 +1,7 @@
 """The limits of external users, at the level of queries."""
 
 from contextlib import contextmanager
-from dataclasses import asdict
+from dataclasses import asdict, replace
 
 import pytest
 from django.db import connection, transaction
@@ -14,6 +14,7 @@ from registry.scoping import findings, tables
 from registry.services.authoring import integrations, labels
 from registry.services.review import threads
 from tests import landscape
+from tests.console.browsing import browse, form
 
 
 @pytest.fixture
@@ -108,6 +109,7 @@ def test_findings_keep_their_place_and_lose_the_details_of_foreign_integrations(
     with request_of(erik):
         hidden = Finding("chain-retries", Severity.WARNING, "contracts", findings.MESSAGE, findings.FIX)
         assert scoping.redacted([own, other]) == [own, hidden]
+        assert scoping.redacted([replace(own, others=own.others * 8)]) == [hidden]
         assert scoping.redacted_stored([stored]) == [{"message": findings.MESSAGE, "mend": findings.FIX, "others": []}]
 
 
@@ -134,3 +136,19 @@ def test_after_leaving_the_team_an_external_user_gets_no_notices(review, erik, a
     erik.memberships.all().delete()
     threads.reply(thread, text="And another thing.", by=ann)
     assert [each.text.splitlines()[-1] for each in Notice.objects.filter(person=erik)] == ["Because."]
+
+
+@pytest.mark.parametrize("way", ["", "autosave/"])
+def test_an_external_architect_who_removes_their_own_team_loses_access_and_no_edit(erik, way):
+    client, page = browse(erik), "/integrations/orders-to-payments/edit/parties/"
+    values = form(client.get(page), "sheet")
+    values = {name: "payments" if value == "checkout" else value for name, value in values.items()}
+    assert client.post(page + way, values).status_code in (200, 302)
+    assert [each.team for each in Revision.objects.get().record.parties] == ["payments", "payments"]
+    assert client.get(page).status_code == 404
+
+
+def test_an_external_architect_cannot_copy_a_foreign_record(erik, foreign):
+    client, copy = browse(erik), {"name": "Copy", "start": "copy"}
+    assert client.post("/integrations/new/", copy | {"copy": "payroll"}).status_code != 302
+    assert client.post("/integrations/new/", copy | {"copy": "orders-to-payments"}).status_code == 302
