@@ -206,11 +206,14 @@ def require_webhook_editor(by: Person) -> None:
 
 def require_token_issuer(by: Person) -> None:
     require_changer(by)
+    require_changer(by)
     if not rights.may_issue_tokens(by):
         raise NotAllowed("Only administrators can issue service tokens.", "Ask an administrator.")
 
 
 def require_token_revoker(by: Person, token: Token) -> None:
+    if token.person_id != by.pk:
+        require_changer(by)
     if not rights.may_revoke(by, token):
         raise NotAllowed("Only the owner or an administrator can revoke a token.", "Ask an administrator.")
 

@@ -7,8 +7,8 @@ from django.test import Client
 from django.utils import timezone
 
 from registry.errors import Conflict, NotAllowed
-from registry.models import Event, Token
-from registry.services.accounts import tokens
+from registry.models import Event, Person, Token
+from registry.services.accounts import delegations, tokens
 from tests import landscape, states
 
 LIST, SETTINGS = "/api/v1/integrations", "/api/v1/settings/orders-to-payments"
@@ -99,3 +99,22 @@ def test_without_the_cache_nothing_is_limited(ann, settings, tmp_path):
     settings.CACHES = {"default": settings.CACHES["default"] | {"LOCATION": f"unix://{tmp_path}/none.sock"}}
     client = bearing(personal(ann)[1])
     assert [client.get(LIST).status_code for _ in range(2)] == [200, 200]
+
+
+def test_an_auditor_changes_only_their_own_tokens_even_as_administrator(service, ada, client):
+    token, own = service[0], personal(ada)[0]
+    ada.groups.add(landscape.group_of("auditors"))
+    client.force_login(ada)
+    for action in ("rotate", "revoke"):
+        assert client.post(f"/account/tokens/{token.pk}/{action}/", {"hours": "24"}).status_code == 403
+    with pytest.raises(NotAllowed):
+        tokens.issue_service(
+            name="more", system=token.system, environment=token.environment, by=Person.objects.get(pk=ada.pk)
+        )
+    assert client.post(f"/account/tokens/{own.pk}/revoke/").status_code == 302
+
+
+def test_an_auditor_does_not_delegate_even_as_lead(cora, paul):
+    cora.groups.add(landscape.group_of("auditors"))
+    with pytest.raises(NotAllowed):
+        delegations.delegate(to=paul, starts_at=timezone.now(), ends_at=timezone.now() + DAY, reason="Away", by=cora)

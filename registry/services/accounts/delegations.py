@@ -22,6 +22,7 @@ def delegate(
     *, to: Person, starts_at: datetime, ends_at: datetime, reason: str, by: Person, now: datetime | None = None
 ) -> Delegation:
     """Let another user sign on the holder's behalf for a limited time. Only the holder can create a delegation."""
+    permissions.require_changer(by)
     now = now or timezone.now()
     reading = Reading()
     reason = reading.line("reason", reason)
