@@ -3,7 +3,7 @@
 from django.urls import path, register_converter
 
 from api import converters, openapi, problems, review, search
-from api.authoring import findings, imports, records, schemas
+from api.authoring import exports, findings, imports, records, schemas
 from api.catalogue import entries, topics
 from api.dead_letters import letters
 from api.live import instances, ofrep, release_checks, releases, renderings, signed_settings, spring, xds
@@ -42,6 +42,7 @@ urlpatterns = [
     path(f"{REVISION}/findings", records.RevisionFindings.as_view(), name="api-findings"),
     path(f"{REVISION}/submit", records.RevisionSubmit.as_view(), name="api-submit"),
     path(f"{REVISION}/restore", records.RevisionRestore.as_view(), name="api-restore"),
+    path(f"{ONE}/exports/<name:name>", exports.Export.as_view(), name="api-export"),
     path(f"{ONE}/diff", records.Diff.as_view(), name="api-diff"),
     path(f"{ONE}/reviews", records.ReviewList.as_view(), name="api-reviews"),
     path(f"{ONE}/releases", releases.ReleaseList.as_view(), name="api-releases"),

@@ -1,37 +1,66 @@
 """The record as files, to read on the page, copy or download."""
 
+from collections.abc import Iterable, Iterator
+from dataclasses import dataclass
+
 from django.http import Http404, HttpRequest, HttpResponse
 from django.shortcuts import render
 
 from console import subject
 from console.people import signed_in
-from registry.exporters import EXPORTERS
-from registry.services.authoring import exports as leaving
+from registry import exporters
+from registry.exporters.markdown import Cover
+from registry.models.versions import version_of
+from registry.record import DesignRecord
+from registry.services.authoring.exports import cover, download
+
+
+@dataclass(frozen=True, slots=True)
+class Row:
+    """A file with its text, or with the reason why it can't be written."""
+
+    file: exporters.File
+    text: str = ""
+    problem: str = ""
+
+    @property
+    def anchor(self) -> str:
+        return "-".join(filter(None, (self.file.exporter.name, self.file.contract)))
+
+    @property
+    def label(self) -> str:
+        return ": ".join(filter(None, (self.file.exporter.label, self.file.contract)))
 
 
 def exports(request: HttpRequest, slug: str) -> HttpResponse:
     integration = subject.find(slug)
     revision = subject.revision(integration, request.GET.get("revision", ""))
-    cover = leaving.cover(revision)
-    written = [(each, each.write(revision.record, cover)) for each in EXPORTERS]
+    about = cover(revision)
     context = subject.head(integration, by=signed_in(request), tab="exports") | {
         "revision": revision,
-        "files": [(each, text, len(text.splitlines())) for each, text in written if text],
+        "groups": [(title, list(_rows(revision.record, about, group))) for title, group in exporters.GROUPS.items()],
     }
     return render(request, "console/authoring/exports.html", context)
 
 
+def _rows(record: DesignRecord, about: Cover, group: Iterable[exporters.Exporter]) -> Iterator[Row]:
+    for file in exporters.files(record, group):
+        try:
+            if not file.exporter.is_text:
+                yield Row(file)
+            elif text := str(file.write(record, about)):
+                yield Row(file, text)
+        except exporters.CannotExport as refusal:
+            yield Row(file, problem=str(refusal))
+
+
 def export(request: HttpRequest, slug: str, name: str) -> HttpResponse:
     """Download one file."""
-    exporter = next((each for each in EXPORTERS if each.name == name), None)
+    exporter = exporters.find(name)
     if exporter is None:
         raise Http404(f"There is no export called {name!r}.")
     revision = subject.revision(subject.find(slug), request.GET.get("revision", ""))
-    text = exporter.write(revision.record, leaving.cover(revision))
-    if not text:
+    file = download(version_of(revision), exporter, request.GET.get("contract", ""))
+    if file is None:
         raise Http404("This record has no content for this file.")
-    return HttpResponse(
-        text,
-        content_type=f"{exporter.media_type}; charset=utf-8",
-        headers={"Content-Disposition": f'attachment; filename="{slug}-{revision.version}{exporter.ending}"'},
-    )
+    return HttpResponse(file.content, headers=file.headers)

@@ -14,7 +14,7 @@ from .markdown import Cover, markdown
 from .saga import saga_svg
 from .topology import topology_svg
 
-__all__ = ["paper", "paper_rules"]
+__all__ = ["CSS", "diagrams", "paper", "paper_rules", "parser"]
 
 CSS = Path(__file__).parent / "css"
 POLICY = "default-src 'none'; style-src 'unsafe-inline'; base-uri 'none'; form-action 'none'"
@@ -24,10 +24,10 @@ def paper(record: DesignRecord, cover: Cover) -> str:
     """Return the whole document, with the text of the Markdown export and SVG diagrams."""
     seal = content_hash(record)
     title = f"{cover.name} {cover.version}"
-    tokens = _parser().parse(markdown(record, cover))
+    tokens = parser().parse(markdown(record, cover))
     outline = _outline(tokens)
-    _draw(tokens, {"2": topology_svg(record), "5.2": saga_svg(record)})
-    body = str(_parser().renderer.render(tokens, _parser().options, {}))
+    _draw(tokens, diagrams(record))
+    body = str(parser().renderer.render(tokens, parser().options, {}))
     body = body.replace("<table>", '<div class="table" tabindex="0"><table>').replace("</table>", "</table></div>")
     first = body.index("<h2")
     style = _style() + paper_rules(cover.name, f"Version {cover.version} · {cover.status}", seal)
@@ -39,6 +39,11 @@ def paper(record: DesignRecord, cover: Cover) -> str:
         f'{body[:first]}<p class="seal">Content hash of this version: {seal}</p>\n{outline}{body[first:]}'
         f"</main>\n</body>\n</html>\n"
     )
+
+
+def diagrams(record: DesignRecord) -> dict[str, str]:
+    """Return the SVG diagrams by the number of their section."""
+    return {"2": topology_svg(record), "5.2": saga_svg(record)}
 
 
 def paper_rules(name: str, version: str, seal: str) -> str:
@@ -67,7 +72,7 @@ def _style() -> str:
 
 
 @cache
-def _parser() -> MarkdownIt:
+def parser() -> MarkdownIt:
     # The exporter escapes everything except its own <br> elements, so text cannot become markup. Tests verify this.
     return MarkdownIt("commonmark", {"html": True}).enable(["table", "strikethrough"])
 

@@ -10,7 +10,7 @@ from ..record import DesignRecord
 from ..record.characters import escaped, is_plain
 from ..record.documents import dump
 
-__all__ = ["json_text", "yaml_text"]
+__all__ = ["as_json", "as_yaml", "json_text", "stated", "yaml_text"]
 
 _LIKE_A_NUMBER = re.compile(r"[-+.]?\d")
 _ODD_BREAK = re.compile("[\r\x85\u2028\u2029\ufeff]")
@@ -18,12 +18,25 @@ _ODD_BREAK = re.compile("[\r\x85\u2028\u2029\ufeff]")
 
 def json_text(record: DesignRecord) -> str:
     """Return the record as JSON, indented by two spaces and ending with a newline."""
-    return escaped(json.dumps(dump(record), indent=2, ensure_ascii=False)) + "\n"
+    return as_json(dump(record))
 
 
 def yaml_text(record: DesignRecord) -> str:
     """Return the record as YAML, with longer texts as blocks."""
-    return escaped(yaml.dump(dump(record), Dumper=_Dumper, sort_keys=False, allow_unicode=True, width=120))
+    return as_yaml(dump(record))
+
+
+def as_json(value: Any) -> str:
+    return escaped(json.dumps(value, indent=2, ensure_ascii=False)) + "\n"
+
+
+def as_yaml(value: Any) -> str:
+    return escaped(yaml.dump(value, Dumper=_Dumper, sort_keys=False, allow_unicode=True, width=120))
+
+
+def stated(**fields: Any) -> dict[str, Any]:
+    """Return the fields that have a value."""
+    return {name: value for name, value in fields.items() if value not in (None, "", [], {})}
 
 
 class _Dumper(yaml.SafeDumper):

@@ -37,6 +37,19 @@ def opossum(options: dict[str, Any]) -> dict[str, Any]:
     return _answer("opossum", "opossum.mjs", options)
 
 
+def export_errors(files: dict[str, dict[str, Any]]) -> dict[str, str]:
+    """Return what the libraries of AsyncAPI, Backstage and CloudEvents refuse in these files."""
+    return _answer("@asyncapi/parser", "exports.mjs", files)
+
+
+def program(name: str) -> str:
+    """Return the path of a program. Skip the test if it isn't installed."""
+    found = shutil.which(name)
+    if found is None:
+        (pytest.fail if name in os.environ.get("REQUIRE_PROGRAMS", "").split() else pytest.skip)(f"no {name}")
+    return found
+
+
 def _answer(package: str, script: str, asked: dict[str, Any]) -> dict[str, Any]:
     done = subprocess.run(
         [_node(package), script],

@@ -48,6 +48,7 @@ class Cover:
     reviewers: tuple[str, ...] = ()
     history: tuple[HistoryRow, ...] = ()
     signatures: tuple[SignatureRow, ...] = ()
+    slug: str = "integration"
 
 
 def markdown(record: DesignRecord, cover: Cover) -> str:

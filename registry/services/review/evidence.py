@@ -11,7 +11,7 @@ from typing import Any
 
 from registry import signing, streaming
 from registry.evidence import SCRIPT
-from registry.exporters import EXPORTERS
+from registry.exporters import EVIDENCE
 from registry.models import ChainCheckpoint, Event, Release, Review
 from registry.services.audit import events
 from registry.services.authoring import exports
@@ -92,8 +92,8 @@ def _files(review: Review) -> Iterator[tuple[str, bytes]]:
         if events.is_signed(each):
             yield "archived.json", _json({"events": each.sequence, "head": each.hash, "archive": each.archive_sha256})
     cover = exports.cover(review.revision)
-    for exporter in EXPORTERS:
-        if text := exporter.write(review.record, cover):
+    for exporter in EVIDENCE:
+        if isinstance(text := exporter.write(review.record, cover), str) and text:
             yield f"document/{review.integration.slug}{exporter.ending}", text.encode()
 
 

@@ -5,7 +5,7 @@ import json
 import pytest
 import yaml
 
-from registry.exporters import EXPORTERS, Exporter
+from registry.exporters import EVIDENCE, FOR_TOOLS, Exporter
 from registry.exporters.markdown import Cover
 from registry.record import documents
 from registry.record.characters import escaped, told, visible
@@ -81,7 +81,7 @@ def test_a_record_that_holds_them_is_read_and_cannot_be_submitted() -> None:
     assert "U+202E" in found[0].message
 
 
-@pytest.mark.parametrize("exporter", EXPORTERS, ids=lambda each: each.name)
+@pytest.mark.parametrize("exporter", [*EVIDENCE, *FOR_TOOLS], ids=lambda each: each.name)
 def test_no_export_hides_them(exporter: Exporter) -> None:
     text = exporter.write(RECORD, Cover("A", "0.1", "", "", ""))
     assert visible(text) == text

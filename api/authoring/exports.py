@@ -1,0 +1,74 @@
+"""A version of a design record in the formats of other tools."""
+
+import hashlib
+from collections.abc import Iterable
+
+from django.http import HttpResponse
+from drf_spectacular.types import OpenApiTypes
+from drf_spectacular.utils import OpenApiParameter
+from pydantic import RootModel
+from rest_framework.negotiation import DefaultContentNegotiation
+from rest_framework.renderers import BaseRenderer
+from rest_framework.request import Request
+
+from api import etags, query_params
+from api.endpoints import Endpoint, integration, named
+from api.openapi_decorators import ETAG, IF_NONE_MATCH, described, query
+from api.problems import Refused
+from registry import exporters
+from registry.services.authoring import exports
+
+NAMES = [each.name for each in exporters.EXPORTERS]
+PARAMETERS = (
+    OpenApiParameter("name", OpenApiTypes.STR, "path", enum=NAMES, description="The format"),
+    query("version", "A version such as 1.2, or draft or in-force. Default: the one in force, or else the draft"),
+    query("contract", "For openapi, proto and graphql: the name of one contract"),
+    IF_NONE_MATCH,
+    ETAG,
+)
+
+
+class ExportedFile(RootModel[bytes]):
+    """A file in the requested format."""
+
+
+class FormatFromPath(DefaultContentNegotiation):
+    """Ignores the Accept header, because the path names the format."""
+
+    def select_renderer(
+        self, request: Request, renderers: Iterable[BaseRenderer], format_suffix: str | None = None
+    ) -> tuple[BaseRenderer, str]:
+        first = next(iter(renderers))
+        return first, first.media_type
+
+
+class Export(Endpoint):
+    """One file of a version."""
+
+    content_negotiation_class = FormatFromPath
+
+    @described(
+        ExportedFile,
+        "not-found",
+        "invalid",
+        "conflict",
+        parameters=PARAMETERS,
+        media_types=("*/*",),
+        not_modified=True,
+        operation_id="get_export",
+    )
+    def get(self, request: Request, slug: str, name: str) -> HttpResponse:
+        """Export a version. Anything that the record doesn't state is left out."""
+        exporter = exporters.find(name)
+        if exporter is None:
+            raise Refused("not-found", "There is no such export.", fix=f"Valid values: {', '.join(NAMES)}.")
+        owner, asked = integration(slug), query_params.of(request, {"version": (), "contract": ()})
+        version = named(owner, asked["version"] or ("in-force" if owner.in_force_id else "draft"))
+        file = exports.download(version, exporter, asked["contract"])
+        if file is None:
+            fix = "The Exports tab of the integration lists its files."
+            raise Refused("not-found", f"Version {version} has no content for this file.", fix=fix)
+        caching = {"ETag": f'"{hashlib.sha256(file.content).hexdigest()}"', "Cache-Control": "private, no-cache"}
+        if etags.unchanged(request.headers.get("If-None-Match"), caching["ETag"]):
+            return HttpResponse(status=304, headers=caching)
+        return HttpResponse(file.content, headers=file.headers | caching)

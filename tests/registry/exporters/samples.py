@@ -1,0 +1,26 @@
+"""The records of the demo, and a short way to export them."""
+
+from functools import cache
+
+from registry import exporters
+from registry.demo import files
+from registry.exporters.markdown import Cover
+from registry.record import documents
+
+COVER = Cover("Orders", "1.0", "2026-01-02", "Ann", "Approved", slug="orders")
+
+
+@cache
+def demo():
+    return {each.slug: documents.parse(each.steps[-1].document) for each in files.stories()}
+
+
+def export(name, record, contract=""):
+    record = documents.parse(record) if isinstance(record, dict) else record
+    return exporters.File(exporters.find(name), contract).write(record, COVER)
+
+
+def of_demo(name):
+    found = {slug: text for slug, record in demo().items() if (text := export(name, record))}
+    assert found
+    return found
