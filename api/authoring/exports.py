@@ -28,7 +28,7 @@ PARAMETERS = (
 )
 
 
-class ExportedFile(RootModel[bytes]):
+class ExportedFile(RootModel[str]):
     """A file in the requested format."""
 
 

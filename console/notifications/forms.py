@@ -4,7 +4,7 @@ from typing import Any
 
 from django import forms
 
-from registry.models import Webhook
+from registry.models import Team, Webhook
 from registry.services.audit.announcements import KINDS
 
 
@@ -12,17 +12,36 @@ class WebhookForm(forms.Form):
     """The URL of a webhook, and the events that are sent to it."""
 
     name = forms.CharField(max_length=200)
+    format = forms.ChoiceField(
+        choices=Webhook.Format.choices,
+        required=False,
+        help_text="Programs get signed CloudEvents. Slack and Teams get a message with a link.",
+    )
     url = forms.CharField(
         max_length=2_000,
         label="Address",
         help_text="An https URL that is reachable from the internet and responds with 2xx within ten seconds.",
         widget=forms.TextInput(attrs={"inputmode": "url", "autocomplete": "off", "spellcheck": "false"}),
     )
+    team = forms.ModelChoiceField(
+        Team.objects.order_by("name"),
+        to_field_name="slug",
+        required=False,
+        empty_label="All teams",
+        help_text="Only send the events of this team's integrations.",
+    )
     kinds = forms.MultipleChoiceField(
         choices=list(KINDS.items()), required=False, widget=forms.CheckboxSelectMultiple, label="Events"
     )
     is_active = forms.BooleanField(required=False, initial=True, label="In use")
 
+    def __init__(self, *args: Any, **kwargs: Any) -> None:
+        super().__init__(*args, **kwargs)
+        self.fields["format"].disabled = bool(self.initial)
+
+    def clean_format(self) -> str:
+        return self.cleaned_data["format"] or Webhook.Format.CLOUDEVENTS
+
     @staticmethod
     def initial_of(webhook: Webhook) -> dict[str, Any]:
-        return {name: getattr(webhook, name) for name in ("name", "url", "kinds", "is_active")}
+        return {name: getattr(webhook, name) for name in ("name", "format", "url", "team", "kinds", "is_active")}

@@ -53,8 +53,18 @@ class Nudge(models.Model):
 class Webhook(models.Model):
     """A URL that receives events, signed with a secret of its own."""
 
+    class Format(models.TextChoices):
+        CLOUDEVENTS = "cloudevents", "CloudEvents"
+        SLACK = "slack", "Slack"
+        TEAMS = "teams", "Microsoft Teams"
+
     name = models.CharField(max_length=200)
+    format = models.CharField(max_length=20, choices=Format, default="cloudevents", db_default="cloudevents")
     url = models.CharField(max_length=2_000)
+    sealed_url = models.TextField(default="", db_default="", blank=True)
+    """The URL of a chat, with which anyone can post there. `url` then only has its host."""
+    team = models.CharField(max_length=100, default="", db_default="", blank=True)
+    """The slug of the team whose integrations are reported. Without one, all are."""
     kinds = ArrayField(models.CharField(max_length=60), default=list)
     sealed_secret = models.TextField()
     replaced_secret = models.TextField(default="", db_default="", blank=True)
@@ -66,9 +76,19 @@ class Webhook(models.Model):
 
     class Meta:
         ordering = ("name", "id")
+        constraints = (
+            models.CheckConstraint(
+                condition=Q(format="cloudevents", sealed_url="") | Q(format__in=("slack", "teams"), sealed_url__gt=""),
+                name="webhook_chat_url_sealed",
+            ),
+        )
 
     def __str__(self) -> str:
         return self.name
+
+    @property
+    def is_chat(self) -> bool:
+        return self.format != self.Format.CLOUDEVENTS
 
 
 class Delivery(models.Model):

@@ -66,6 +66,8 @@ def _runs(node: SyntaxTreeNode, *, is_bold: bool = False) -> list[Run]:
         return [Run(node.content, is_bold)] if node.content else []
     if node.type in ("hardbreak", "softbreak", "html_inline"):
         return [Run("\n", False)]
+    if node.type == "bullet_list":
+        return [run for item in node.children for run in (Run("\n", False), *_runs(item))]
     return [run for child in node.children for run in _runs(child, is_bold=is_bold or node.type in ("strong", "th"))]
 
 

@@ -1,4 +1,4 @@
-"""Queues audit events for webhooks, as CloudEvents."""
+"""Queues audit events for webhooks, as CloudEvents or chat messages."""
 
 import json
 from datetime import UTC
@@ -8,9 +8,9 @@ from django.conf import settings
 from django.db import transaction
 from django.utils import timezone
 
-from registry.models import Delivery, Event, Webhook
+from registry.models import Delivery, Event, IndexedParty, Integration, Webhook
 from registry.services import outbox
-from registry.services.audit import event_names
+from registry.services.audit import chat_messages, event_names
 
 TASK = "registry.tasks.deliver_webhooks"
 SOURCE = "/registry"
@@ -74,20 +74,23 @@ KINDS: dict[str, str] = {
 """The events a webhook can subscribe to, with their descriptions."""
 
 
-def hear(event: Event) -> None:
+def hear(event: Event, integration: Integration | None) -> None:
     """Queue an event for each webhook that subscribes to its kind, in the transaction of the event."""
     if event.kind not in KINDS:
         return
     listeners = list(Webhook.objects.filter(is_active=True, kinds__contains=[event.kind]))
+    if any(each.team for each in listeners):
+        teams = _teams(integration)
+        listeners = [each for each in listeners if not each.team or each.team in teams]
     if not listeners:
         return
-    now, told = timezone.now(), _cloud_event(event)
+    now = timezone.now()
     Delivery.objects.bulk_create(
         Delivery(
             webhook=each,
-            event_id=told["id"],
+            event_id=event.hash,
             kind=event.kind,
-            body=json.dumps(told, ensure_ascii=False, separators=(",", ":")),
+            body=json.dumps(_body(each, event, integration), ensure_ascii=False, separators=(",", ":")),
             created_at=now,
             next_attempt_at=now,
         )
@@ -99,6 +102,19 @@ def hear(event: Event) -> None:
 def ring() -> None:
     """Wake a worker at once, instead of at its next regular run."""
     outbox.ring(TASK)
+
+
+def _teams(integration: Integration | None) -> set[str]:
+    """Return the teams of the parties, in the newest version and the one in force."""
+    versions = (integration.current_id, integration.in_force_id) if integration else ()
+    return set(IndexedParty.objects.filter(revision__in=versions).values_list("team_slug", flat=True))
+
+
+def _body(webhook: Webhook, event: Event, integration: Integration | None) -> dict[str, Any]:
+    if not webhook.is_chat:
+        return _cloud_event(event)
+    message = chat_messages.about(event, integration)
+    return message.for_slack() if webhook.format == Webhook.Format.SLACK else message.for_teams()
 
 
 def _cloud_event(event: Event) -> dict[str, Any]:

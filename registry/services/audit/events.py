@@ -26,7 +26,7 @@ def record(
     """Record one event. Call this in the transaction of the change, after all other writes except outgoing messages."""
     event = _event(kind, by=by, integration=integration, subject=subject, data=data)
     event.save(force_insert=True)
-    announcements.hear(event)
+    announcements.hear(event, integration)
     return event
 
 

@@ -125,9 +125,12 @@ def _attempt(webhook: Webhook, delivery: Delivery) -> tuple[int | None, str, tim
     """Send a delivery. Return the response status, the error ("" for none), and the delay the receiver requested."""
     body, now, at_once = delivery.body.encode(), timezone.now(), timedelta()
     try:
-        secrets = (secret_of(webhook), *_replaced_secrets(webhook, now))
-        signed = signed_headers(secrets[0], delivery.event_id, body, now, *secrets[1:])
-        answer = outgoing_http.post(webhook.url, body, {**HEADERS, **signed}, allowed=settings.WEBHOOK_NETWORKS)
+        if webhook.is_chat:
+            url, headers = _unsealed(webhook.sealed_url), {"Content-Type": "application/json; charset=utf-8"}
+        else:
+            older = _replaced_secrets(webhook, now)
+            url, headers = webhook.url, signed_headers(secret_of(webhook), delivery.event_id, body, now, *older)
+        answer = outgoing_http.post(url, body, HEADERS | headers, allowed=settings.WEBHOOK_NETWORKS)
     except outgoing_http.Refused as refused:
         return None, f"Not connected: {refused}"[:500], at_once
     except outgoing_http.Failed as failed:

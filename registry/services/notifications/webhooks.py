@@ -4,6 +4,7 @@ import base64
 import secrets
 from collections.abc import Iterable
 from datetime import timedelta
+from urllib.parse import urljoin
 
 from django.conf import settings
 from django.db import transaction
@@ -11,13 +12,14 @@ from django.utils import timezone
 
 from registry import outgoing_http, permissions
 from registry.errors import Conflict
-from registry.models import Delivery, Person, Webhook
+from registry.models import Delivery, Person, Team, Webhook
 from registry.sealing import WEBHOOKS, box
 from registry.services.audit import announcements, events
 from registry.services.audit.announcements import KINDS
 from registry.services.text import Reading
 
 OVERLAP = timedelta(days=1)
+HIDDEN = "…"
 
 
 @transaction.atomic
@@ -27,10 +29,12 @@ def save(
     url: str,
     kinds: Iterable[str],
     is_active: bool = True,
+    format: str = Webhook.Format.CLOUDEVENTS,  # noqa: A002
+    team: Team | None = None,
     by: Person,
     webhook: Webhook | None = None,
 ) -> tuple[Webhook, str]:
-    """Create or update a webhook. Return it with its secret, or with "" if it already existed."""
+    """Create or update a webhook. Its format can't change. Also return the secret of a new one for CloudEvents."""
     permissions.require_webhook_editor(by)
     reading = Reading()
     fields = {
@@ -38,24 +42,33 @@ def save(
         "url": reading.line("url", url, max_length=2_000),
         "kinds": [kind for kind in KINDS if kind in set(kinds)],
         "is_active": is_active,
+        "team": team.slug if team else "",
     }
-    if fault := outgoing_http.check_url(str(fields["url"]), settings.WEBHOOK_NETWORKS):
+    held = Webhook.objects.select_for_update().get(pk=webhook.pk) if webhook else Webhook(created_by=by, format=format)
+    url = str(fields["url"])
+    keeps_url = bool(held.sealed_url) and url == held.url
+    if held.is_chat and not settings.PUBLIC_URL:
+        reading.refuse("format", "needs the address of the registry for links", "Ask the operator to set PUBLIC_URL.")
+    if not keeps_url and HIDDEN in url:
+        reading.refuse("url", "is shortened", "Paste the whole URL.")
+    elif not keeps_url and (fault := outgoing_http.check_url(url, settings.WEBHOOK_NETWORKS)):
         reading.refuse("url", fault, "Enter an https URL that is reachable from the internet.")
     if not fields["kinds"]:
         reading.refuse("kinds", "is empty", "Choose at least one event.")
     reading.done()
     secret = "" if webhook else _new_secret()
-    held = Webhook.objects.select_for_update().get(pk=webhook.pk) if webhook else Webhook(created_by=by)
+    if seals_url := held.is_chat and not keeps_url:
+        held.sealed_url, fields["url"] = _sealed(url), urljoin(url, f"/{HIDDEN}")
     before = {} if webhook is None else {field: getattr(held, field) for field in fields}
     for field, value in fields.items():
         setattr(held, field, value)
     if secret:
         held.created_at, held.sealed_secret = timezone.now(), _sealed(secret)
-    if before != fields:
+    if before != fields or seals_url:
         held.save()
         kind = "webhook.changed" if before else "webhook.added"
         events.record(kind, by=by, subject=f"webhook/{held.pk}", data={"before": before, "after": fields})
-    return held, secret
+    return held, "" if held.is_chat else secret
 
 
 @transaction.atomic

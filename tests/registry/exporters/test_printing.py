@@ -30,7 +30,14 @@ def text_of(name, content):
 def test_the_document_is_complete(name):
     record = demo()["orders-to-payments"]
     text = text_of(name, export(name, record))
-    wanted = ("Integration Design Document", "payments-api", '"orderId"', "Approval", documents.content_hash(record))
+    wanted = (
+        "Integration Design Document",
+        "payments-api",
+        '"orderId"',
+        "\nVerified: ",
+        "Approval",
+        documents.content_hash(record),
+    )
     assert [each for each in wanted if each not in text] == []
 
 

@@ -12,10 +12,12 @@ from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from typing import Any
 
 import pytest
+from django.urls import reverse
 from django.utils import timezone
 
 from registry.errors import Conflict, Invalid, NotAllowed
 from registry.models import Delivery, DeliveryAttempt, Event, Integration, Notice, Person, Review, Webhook
+from registry.services.audit import announcements, chat_messages
 from registry.services.notifications import deliveries, webhooks
 from registry.services.review import reviews
 from tests import states
@@ -28,12 +30,13 @@ class Receiver:
     def __init__(self) -> None:
         self.got: list[tuple[dict[str, str], bytes]] = []
         self.status = 204
-        self.retry_after = ""
+        self.retry_after = self.path = ""
         receiver = self
 
         class Handler(BaseHTTPRequestHandler):
             def do_POST(self) -> None:
                 body = self.rfile.read(int(self.headers["Content-Length"]))
+                receiver.path = self.path
                 receiver.got.append(({name.lower(): value for name, value in self.headers.items()}, body))
                 self.send_response(receiver.status)
                 self.send_header("Content-Length", "4")
@@ -259,3 +262,40 @@ def test_while_a_secret_is_replaced_both_sign(
     assert not {old, new} & set("".join(Event.objects.values_list("data", flat=True)).split('"'))
     with pytest.raises(NotAllowed):
         webhooks.replace_secret(made, by=ann)
+
+
+@pytest.fixture
+def chats(receiver, ada, catalog, settings):
+    settings.PUBLIC_URL = "https://registry.example.com"
+    same = {"name": "Chat", "url": f"{receiver.url}?sig=s3cret", "kinds": ["revision.submitted"], "by": ada}
+    chosen = (("slack", "payments"), ("teams", "payments"), ("slack", "platform"))
+    return [webhooks.save(**same, format=name, team=catalog.teams[team])[0] for name, team in chosen]
+
+
+def test_the_chats_of_a_party_get_a_link_to_the_review(chats, receiver, review):
+    assert (deliveries.deliver(), receiver.path) == (2, "/hook?sig=s3cret")
+    slack, teams = (json.loads(body) for _, body in receiver.got)
+    url = "https://registry.example.com/integrations/orders-to-payments/review/"
+    *_, note, link = slack["blocks"][0]["elements"][0]["elements"]
+    assert (note, link["url"]) == ({"type": "text", "text": f"{review.change_note}\n"}, url)
+    assert teams["attachments"][0]["content"]["actions"][0]["url"] == url
+    assert receiver.got[0][0]["content-type"].startswith("application/json")
+
+
+def test_the_url_of_a_chat_is_never_shown_and_survives_an_edit(chats, client, ada):
+    client.force_login(ada)
+    chat, page = chats[0], reverse("webhook-edit", args=[chats[0].pk])
+    assert "s3cret" not in f"{client.get(page).text} {list(Event.objects.values())} {list(Webhook.objects.values())}"
+    assert client.post(page, {"name": "New", "url": chat.url + "x", "kinds": chat.kinds}).status_code == 422
+    client.post(page, {"name": "New", "url": chat.url, "kinds": chat.kinds, "format": "cloudevents"})
+    assert Webhook.objects.values_list("format", "sealed_url").get(name="New") == ("slack", chat.sealed_url)
+
+
+def test_every_event_has_a_chat_message_in_which_names_stay_text():
+    integration = Integration(slug="a", name="<!channel>")
+    for kind in announcements.KINDS:
+        message = chat_messages.about(Event(kind=kind, subject="integration/a", data="{}"), integration)
+        assert message.for_slack()["text"].startswith("&lt;!channel&gt;: ")
+        assert "/integrations/a/" in message.url
+    redrive = Event(kind="redrive.paused", subject="integration/a/production/source/1/redrive/7", data="{}")
+    assert chat_messages.about(redrive, integration).url.endswith("/dead-letters/redrives/7/")

@@ -1,0 +1,87 @@
+"""Audit events as messages for Slack and Microsoft Teams, each with a link to the page on which to act."""
+
+import re
+from dataclasses import dataclass
+from html import escape
+from typing import Any
+
+from django.conf import settings
+from django.urls import reverse
+from django.utils.text import Truncator
+
+from registry.models import Event, Integration
+from registry.services.audit import event_names
+
+MAX_NOTE_LENGTH = 400
+PAGES = {
+    **dict.fromkeys(("revision", "review", "thread"), ("review", "View review")),
+    **dict.fromkeys(("release", "override"), ("live", "View live settings")),
+    **dict.fromkeys(("scenario", "check"), ("monitoring", "View monitoring")),
+    **dict.fromkeys(("source", "letter", "redrive"), ("integration-dead-letters", "View dead letters")),
+}
+ACTIONS = {
+    **dict.fromkeys(("revision.submitted", "review.reminded", "review.escalated"), "Review and sign"),
+    **dict.fromkeys(("thread.opened", "thread.answered"), "Reply"),
+    "review.changes_requested": "View requested changes",
+    "integration.retirement_requested": "Approve or decline",
+}
+
+
+@dataclass(frozen=True, slots=True)
+class Message:
+    """Both formats use elements without markup, so that users' text can't add links or mention a channel."""
+
+    title: str
+    lines: tuple[str, ...]
+    action: str
+    url: str
+
+    def for_slack(self) -> dict[str, Any]:
+        """Return Block Kit. A link replaces the button, for which Slack would call the app."""
+        elements = [
+            {"type": "text", "text": f"{self.title}\n", "style": {"bold": True}},
+            *({"type": "text", "text": f"{each}\n"} for each in self.lines),
+            {"type": "link", "url": self.url, "text": self.action},
+        ]
+        return {
+            "text": escape(self.title, quote=False),
+            "blocks": [{"type": "rich_text", "elements": [{"type": "rich_text_section", "elements": elements}]}],
+            "unfurl_links": False,
+        }
+
+    def for_teams(self) -> dict[str, Any]:
+        """Return an Adaptive Card, as a workflow with a webhook trigger expects it."""
+        runs = [{"text": self.title, "weight": "bolder"}, *({"text": each} for each in self.lines)]
+        card = {
+            "type": "AdaptiveCard",
+            "version": "1.4",
+            "body": [{"type": "RichTextBlock", "inlines": [{"type": "TextRun", **each}]} for each in runs],
+            "actions": [{"type": "Action.OpenUrl", "title": self.action, "url": self.url}],
+        }
+        return {
+            "type": "message",
+            "attachments": [{"contentType": "application/vnd.microsoft.card.adaptive", "content": card}],
+        }
+
+
+def about(event: Event, integration: Integration | None) -> Message:
+    title = ": ".join(filter(None, (integration and integration.name, event_names.WORDS[event.kind])))
+    version_or_environment = event.subject.split("/")[2:3]
+    lines = [" · ".join([f"By {event.actor_name}", *version_or_environment])]
+    note = event.details.get("change_note") or event.details.get("reason") or event.details.get("note")
+    # Notes on dead letters can quote messages, which not everyone in a channel may read.
+    if note and not event.kind.startswith("letter."):
+        lines.append(Truncator(note).chars(MAX_NOTE_LENGTH))
+    action, path = _link(event, integration)
+    return Message(title, tuple(lines), action, settings.PUBLIC_URL.rstrip("/") + path)
+
+
+def _link(event: Event, integration: Integration | None) -> tuple[str, str]:
+    if integration is None:
+        return "Open the registry", "/"
+    if (found := re.search(r"/source/\d+/(redrive|letter)/(\d+)$", event.subject)) and not event.kind.endswith(
+        ".deleted"
+    ):
+        return "View redrive" if found[1] == "redrive" else "View message", reverse(found[1], args=[found[2]])
+    page, action = PAGES.get(event.kind.partition(".")[0], ("integration", "View integration"))
+    return ACTIONS.get(event.kind, action), reverse(page, args=[integration.slug])
