@@ -1,10 +1,10 @@
 """The base of all dialects: reads the settings of a contract, and records what a library cannot express."""
 
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Callable, Container, Iterator, Mapping
 from dataclasses import dataclass, field
 from ipaddress import ip_address
 from typing import Any, Literal
-from urllib.parse import urlsplit
+from urllib.parse import quote, urlsplit
 
 from ..record import labels
 from ..record.contracts import HTTP
@@ -22,6 +22,8 @@ NOT_FOR_LIBRARIES = {
     "rate_limit.provider_limit_is_shared",
 }
 """Settings for users and alerting, which no library has to support."""
+SAFE_METHODS = ("GET", "HEAD", "OPTIONS")
+ONLY_SAFE = "Retries GET, HEAD and OPTIONS only."
 TRUSTED = "/etc/ssl/certs/ca-certificates.crt"
 """The system's certificate authorities on Debian, Ubuntu and Alpine, and in the official images of the proxies."""
 ORDER = [f"{part}.{name}" for part, kind in LIVE_PARTS.items() for name in kind.model_fields]
@@ -169,6 +171,39 @@ class Contract:
             said = ", ".join(_briefly(name, named[name]) for name in in_order)
             self.losses.append(Loss(f"{self.pointer}.{part}", f"{labels.field(part)}: {said}", instead, severity))
 
+    def lose_breaker_and_limits(self) -> None:
+        self.lose_part("circuit_breaker", "Has no breaker.")
+        self.lose_part("rate_limit", "Has no rate limit.")
+
+    def take_retries(self) -> int:
+        """Return the number of retries that can happen, and mark what is retried as used. Without retries, so are the
+        waits.
+        """
+        self.told |= {"retry.retry_on_statuses", "retry.retry_on_network_errors"}
+        if self.is_retried():
+            return self.retries or 0
+        self.told |= {"retry.delays_ms", "retry.jitter"}
+        return 0
+
+    def take_statuses(self, supported: Container[int]) -> list[int]:
+        """Return the statuses to retry on that the library supports, and record a loss for the others."""
+        if others := [str(each) for each in self.statuses if each not in supported]:
+            self.lose("retry.retry_on_statuses", f"Can't retry on {', '.join(others)}.")
+        return [each for each in dict.fromkeys(self.statuses) if each in supported]
+
+    def take_forced(self) -> str | None:
+        """Return the state that an override forces. The other values of the circuit breaker then have no effect."""
+        forced: str | None = self.look("circuit_breaker.forced")
+        if forced:
+            self.leave("circuit_breaker")
+        return forced
+
+    def is_idempotent(self, *, otherwise: str) -> bool:
+        """Return whether all methods may be retried. If not, record what the library does."""
+        if not self.look("idempotent"):
+            self.assume("idempotent", otherwise, "Not marked as idempotent")
+        return bool(self.look("idempotent"))
+
     def within(self, path: str, low: int, high: int | None, library: str, *, unit: str = "") -> int | None:
         """Return an integer within the library's limits. A value outside them is replaced by the nearest limit, with an
         error.
@@ -280,6 +315,15 @@ class Address:
     def authority(self) -> str:
         """The value of the Host header, with the port unless it is the default."""
         return self.in_url if self.port == (443 if self.is_tls else 80) else f"{self.in_url}:{self.port}"
+
+    @property
+    def origin(self) -> str:
+        return self.url.removesuffix(self.path)
+
+    @property
+    def safe_path(self) -> str:
+        """The path without characters that have a meaning in configuration files."""
+        return quote(self.path, safe="/%:@=+")
 
     @property
     def url(self) -> str:

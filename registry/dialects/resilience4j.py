@@ -28,7 +28,7 @@ def configuration(settings: Settings) -> tuple[dict[str, Any], list[Contract]]:
         for kind, instances in _instances(contract).items():
             kinds.setdefault(kind, {}).update(instances)
         if timeouts := _client(contract):
-            clients[_key(contract.name)] = timeouts
+            clients[property_key(contract.name)] = timeouts
     tree: dict[str, Any] = {}
     if kinds:
         tree["resilience4j"] = {kind: {"instances": instances} for kind, instances in kinds.items()}
@@ -38,14 +38,14 @@ def configuration(settings: Settings) -> tuple[dict[str, Any], list[Contract]]:
 
 
 def _instances(contract: Contract) -> dict[str, dict[str, Any]]:
-    name = _key(contract.name)
-    kinds = {"retry": {name: _retry(contract)}, "circuitbreaker": {name: _breaker(contract)}}
+    name = property_key(contract.name)
+    kinds = {"retry": {name: _retry(contract)}, "circuitbreaker": {name: breaker_properties(contract)}}
     kinds["ratelimiter"] = _limits(contract)
     kinds["timelimiter"] = {name: _time(contract)}
     return {kind: kept for kind, each in kinds.items() if (kept := {key: it for key, it in each.items() if it})}
 
 
-def _key(name: str) -> str:
+def property_key(name: str) -> str:
     """Put a name with dots in brackets. Otherwise, each dot would start a new level."""
     return f"[{name}]" if "." in name else name
 
@@ -82,7 +82,7 @@ def _retry(contract: Contract) -> dict[str, Any]:
     return said
 
 
-def _breaker(contract: Contract) -> dict[str, Any]:
+def breaker_properties(contract: Contract) -> dict[str, Any]:
     said: dict[str, Any] = {
         "failureRateThreshold": contract.take("circuit_breaker.failure_percent"),
         "slidingWindowSize": contract.take("circuit_breaker.window_seconds"),
@@ -119,7 +119,7 @@ def _limits(contract: Contract) -> dict[str, Any]:
         if limit is None:
             continue
         patience = (contract.look("timeouts.total_ms") or 5_000) if waits else 0
-        limits[_key(contract.name + name)] = {
+        limits[property_key(contract.name + name)] = {
             "limitForPeriod": limit,
             "limitRefreshPeriod": period,
             "timeoutDuration": units.plain(patience),

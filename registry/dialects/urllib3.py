@@ -22,8 +22,7 @@ def write(settings: Settings) -> Rendering:
 
 def _arguments(contract: Contract) -> dict[str, Any]:
     said = {"retry": _retry(contract), "timeout": _timeout(contract)}
-    contract.lose_part("circuit_breaker", "Has no breaker.")
-    contract.lose_part("rate_limit", "Has no rate limit.")
+    contract.lose_breaker_and_limits()
     return {name: arguments for name, arguments in said.items() if arguments}
 
 

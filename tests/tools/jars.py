@@ -30,7 +30,6 @@ def classpath(library: str) -> str:
     Skip the test if a jar can't be downloaded. A wrong hash is an error.
     """
     wanted = [line.split() for line in (HERE / f"jars-{library}.txt").read_text().splitlines()]
-    KEPT.mkdir(parents=True, exist_ok=True)
     try:
         with ThreadPoolExecutor(4) as callers:
             found = list(callers.map(lambda each: _jar(*each), wanted))
@@ -41,9 +40,14 @@ def classpath(library: str) -> str:
 
 def _jar(sha256: str, folder: str) -> Path:
     name = "-".join(folder.split("/")[-2:]) + ".jar"
+    return download(f"{CENTRAL}/{folder}/{name}", sha256, name)
+
+
+def download(url: str, sha256: str, name: str) -> Path:
     kept = KEPT / name
+    KEPT.mkdir(parents=True, exist_ok=True)
     if not kept.exists():
-        with urllib.request.urlopen(f"{CENTRAL}/{folder}/{name}", timeout=20) as answer:
+        with urllib.request.urlopen(url, timeout=20) as answer:
             content = answer.read()
         assert hashlib.sha256(content).hexdigest() == sha256, f"{name} is not what it was"
         # Use a separate temporary file, because another process may download the same jar.

@@ -1,4 +1,4 @@
-"""Runs Envoy and nginx on this machine, with the files that are generated for them."""
+"""Runs proxies on this machine, with the files that are generated for them."""
 
 import http.client
 import shutil
@@ -16,8 +16,10 @@ import pytest
 import yaml
 
 from registry.dialects.base import TRUSTED
+from tests import tools
+from tests.tools import jars
 
-STARTS_WITHIN = 30
+STARTS_WITHIN = 90
 Found = TypeVar("Found")
 
 
@@ -120,6 +122,56 @@ def nginx(text: str, home: Path, *, trusted: Path | None = None) -> Iterator[Pro
     with _running(command, home / "nginx.log") as log:
         _until(answers, log)
         yield Proxy(connect, log)
+
+
+@contextmanager
+def haproxy(text: str, home: Path, *, trusted: Path | None = None) -> Iterator[Proxy]:
+    port, file = _free_port(), home / "haproxy.cfg"
+    text = text.replace(TRUSTED, str(trusted or TRUSTED)).replace("127.0.0.1:8080\n", f"127.0.0.1:{port}\n")
+    file.write_text(text)
+    with _serving([tools.program("haproxy"), "-db", "-n", "100", "-f", str(file)], port, home) as proxy:
+        yield proxy
+
+
+@contextmanager
+def traefik(text: str, home: Path) -> Iterator[Proxy]:
+    port, file = _free_port(), home / "routes.yaml"
+    file.write_text(text)
+    options = [f"--entrypoints.providers.address=127.0.0.1:{port}", f"--providers.file.filename={file}"]
+    with _serving([tools.program("traefik"), "--global.checknewversion=false", *options], port, home) as proxy:
+        # It listens before it has read the file.
+        _until(lambda: proxy.ask("forced").status == 503, proxy.log)
+        yield proxy
+
+
+@contextmanager
+def spring_cloud_gateway(text: str, home: Path) -> Iterator[Proxy]:
+    classpath, port, file = jars.classpath("spring-cloud-gateway"), _free_port(), home / "routes.yml"
+    file.write_text(text)
+    java = [
+        jars.java(),
+        "-XX:TieredStopAtLevel=1",
+        "-XX:+UseSerialGC",
+        "-cp",
+        classpath,
+        str(tools.HERE / "Gateway.java"),
+    ]
+    options = ["--server.address=127.0.0.1", f"--server.port={port}", f"--spring.config.import=file:{file}"]
+    with _serving([*java, *options], port, home) as proxy:
+        yield proxy
+
+
+def _free_port() -> int:
+    with socket.create_server(("127.0.0.1", 0)) as listener:
+        return listener.getsockname()[1]
+
+
+@contextmanager
+def _serving(command: list[str], port: int, home: Path) -> Iterator[Proxy]:
+    with _running(command, home / "proxy.log") as log:
+        proxy = Proxy(lambda: socket.create_connection(("127.0.0.1", port), 30), log)
+        _until(proxy.connect, log).close()
+        yield proxy
 
 
 @contextmanager

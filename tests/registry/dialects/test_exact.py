@@ -10,8 +10,10 @@ from registry.live.document import compile_settings
 from registry.record import documents
 from tests.registry.rules.sample import spoiled
 
-from .meanings import NAME, READERS, Does
+from . import gateway_meanings, meanings, module_meanings
+from .meanings import NAME, Does
 
+READERS = meanings.READERS | module_meanings.READERS | gateway_meanings.READERS
 COMPARED = (
     "retry.max_retries", "retry.delays_ms", "retry.jitter", "retry.retry_on_statuses", "retry.retry_on_network_errors",
     "retry.attempt_timeout_ms", "timeouts.connect_ms", "timeouts.read_ms", "timeouts.total_ms",

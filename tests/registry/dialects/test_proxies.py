@@ -1,4 +1,4 @@
-"""Envoy and nginx behave as their generated files say, with providers on this machine."""
+"""Envoy, nginx and HAProxy behave as their generated files say, with providers on this machine."""
 
 import time
 from collections.abc import Callable
@@ -18,7 +18,7 @@ from . import flaky, proxies
 from .certificates import Authority
 from .test_dialects import of_retry, said, written
 
-PROXIES = {"envoy": proxies.envoy, "nginx": proxies.nginx}
+PROXIES = {"envoy": proxies.envoy, "nginx": proxies.nginx, "haproxy": proxies.haproxy}
 Start = Callable[..., AbstractContextManager[proxies.Proxy]]
 
 

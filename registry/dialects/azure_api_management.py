@@ -1,0 +1,129 @@
+"""Azure API Management: a Bicep file with a backend and two policy fragments for each contract."""
+
+from xml.etree.ElementTree import Element, SubElement, tostring
+
+from ..record.findings import Severity
+from .base import (
+    ONLY_SAFE,
+    SAFE_METHODS,
+    Contract,
+    Dialect,
+)
+from .nginx import silence
+from .parts import breaker_of, take_limit
+from .shared import Reached, proxy
+
+VERSION = "2023-05-01-preview"
+SERVICE = f"""\
+@description('The name of the API Management instance.')
+param serviceName string
+
+resource service 'Microsoft.ApiManagement/service@{VERSION}' existing = {{
+  name: serviceName
+}}
+"""
+LIMITS = (
+    ("rate-limit-by-key", "burst_per_second", 1),
+    ("rate-limit-by-key", "requests_per_minute", 60),
+    ("quota-by-key", "daily_quota", 86_400),
+)
+
+
+def _text(reached: list[Reached]) -> str:
+    blocks = [SERVICE]
+    for number, (contract, there) in enumerate(reached, 1):
+        name, forced = contract.name.replace(".", "_"), contract.take_forced()
+        backend = [
+            f"url: '{there.origin}{there.safe_path}'",
+            "protocol: 'http'",
+            *([] if forced else _breaker(contract)),
+        ]
+        blocks.append(_resource(f"provider{number}", "backends", name, backend))
+        fragments = {"inbound": _inbound(contract, name, is_open=forced == "open"), "backend": _forwarding(contract)}
+        for section, fragment in fragments.items():
+            lines = ["format: 'xml'", f"value: '{tostring(fragment, encoding='unicode')}'"]
+            after = f"  dependsOn: [provider{number}]\n"
+            blocks.append(_resource(f"{section}{number}", "policyFragments", f"{name}-{section}", lines, after))
+    return "\n".join(blocks)
+
+
+def _resource(symbol: str, kind: str, name: str, properties: list[str], more: str = "") -> str:
+    inside = "".join(f"    {each}\n" for each in properties)
+    head = f"resource {symbol} 'Microsoft.ApiManagement/service/{kind}@{VERSION}'"
+    return f"{head} = {{\n  parent: service\n  name: '{name}'\n{more}  properties: {{\n{inside}  }}\n}}\n"
+
+
+def _breaker(contract: Contract) -> list[str]:
+    if (found := breaker_of(contract)) is None:
+        return []
+    instead = f"Opens after {found.failures:,} failures in the window, however many calls succeed."
+    contract.lose("circuit_breaker.failure_percent", instead)
+    contract.lose("circuit_breaker.minimum_calls", "Only used to calculate the number of failures.", Severity.HINT)
+    contract.lose("circuit_breaker.half_open_calls", "Closes without trial calls.")
+    statuses = "statusCodeRanges: [{ min: 500, max: 599 }]"
+    condition = f"{{ count: {found.failures}, interval: 'PT{found.window_seconds}S', {statuses} }}"
+    rule = f"{{ name: 'failures', failureCondition: {condition}, tripDuration: 'PT{found.open_seconds}S' }}"
+    return [f"circuitBreaker: {{ rules: [{rule}] }}"]
+
+
+def _inbound(contract: Contract, backend: str, *, is_open: bool) -> Element:
+    fragment = Element("fragment")
+    if is_open:
+        SubElement(SubElement(fragment, "return-response"), "set-status", code="503", reason="Service Unavailable")
+    for policy, name, period in LIMITS:
+        if limit := take_limit(contract, name, "The count is approximate, and missing in the Consumption tier."):
+            SubElement(
+                fragment,
+                policy,
+                {"calls": str(limit), "renewal-period": str(period), "counter-key": f"{backend}-{period}"},
+            )
+    SubElement(fragment, "set-backend-service", {"backend-id": backend})
+    return fragment
+
+
+def _forwarding(contract: Contract) -> Element:
+    contract.lose("retry.attempt_timeout_ms", "Only the response headers have a timeout.")
+    contract.lose("timeouts.total_ms", "Only the response headers have a timeout.")
+    contract.take("timeouts.read_ms")
+    if not silence(contract):
+        contract.default("timeouts.read_ms", "Waits 300 s for the response headers.", Severity.HINT)
+    fragment, retry = Element("fragment"), _retry(contract)
+    options = {"timeout-ms": str(silence(contract) or 300_000), "buffer-request-body": "true" if retry else "false"}
+    SubElement(SubElement(fragment, "retry", retry) if retry else fragment, "forward-request", options)
+    return fragment
+
+
+def _retry(contract: Contract) -> dict[str, str]:
+    if not (retries := contract.take_retries()):
+        return {}
+    if contract.on_network_errors:
+        contract.lose("retry.retry_on_network_errors", "Only retries by status.")
+    if not contract.statuses:
+        contract.lose("retry.max_retries", "No retries: the settings name no status to retry on.")
+        return {}
+    conditions = [
+        "context.Response != null",
+        " || ".join(f"context.Response.StatusCode == {each}" for each in contract.statuses),
+    ]
+    if not contract.is_idempotent(otherwise=ONLY_SAFE):
+        conditions.append(" || ".join(f'context.Request.Method == "{each}"' for each in SAFE_METHODS))
+    waits = [max(1, round(each / 1_000)) for each in contract.waits] or [1]
+    options = {"count": str(retries), "interval": str(waits[0])}
+    instead = f"Waits whole seconds: {waits[0]} s"
+    if max(waits) > waits[0]:
+        options |= {"delta": str(waits[0]), "max-interval": str(max(waits))}
+        instead += f", then about twice as long each time, up to {max(waits)} s"
+    contract.differ("retry.delays_ms", f"{instead}.")
+    contract.lose("retry.jitter", "Varies growing waits by 20 %.", Severity.HINT)
+    return {"condition": f"@({' && '.join(f'({each})' for each in conditions)})", **options}
+
+
+AZURE_API_MANAGEMENT = Dialect(
+    "azure-api-management",
+    "Azure API Management",
+    ".bicep",
+    "text/plain",
+    "live",
+    "az deployment group create. Include the fragments in the inbound and backend sections of your API's policy.",
+    proxy("API Management", _text),
+)

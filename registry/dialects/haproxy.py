@@ -1,0 +1,85 @@
+"""HAProxy as a proxy for the providers: one frontend, and a backend for each contract."""
+
+from ..record.findings import Severity
+from . import units
+from .base import (
+    ONLY_SAFE,
+    SAFE_METHODS,
+    TRUSTED,
+    Address,
+    Contract,
+    Dialect,
+)
+from .nginx import need_name, silence
+from .parts import take_limit
+from .shared import Reached, proxy
+
+STATUSES = (401, 403, 404, 408, 425, 500, 501, 502, 503, 504)
+"""The statuses that retry-on supports in all versions since 2.6."""
+PERIODS = {"burst_per_second": "1s", "requests_per_minute": "1m", "daily_quota": "1d"}
+
+
+def _text(reached: list[Reached]) -> str:
+    routes = [f"use_backend {each.name} if {{ req.hdr(host),field(1,:) -i {each.name} }}" for each, _ in reached]
+    # Names of contracts have no underscores, so they differ from the names of other sections.
+    sections = {"frontend all_contracts": ["mode http", "bind 127.0.0.1:8080", "timeout client 60s", *routes]}
+    for contract, there in reached:
+        refusals = ["http-request return status 503"] if contract.take_forced() == "open" else []
+        contract.lose_part("circuit_breaker", "Has no breaker. Health checks can remove a server.")
+        for counter, (name, period) in enumerate(PERIODS.items()):
+            if limit := take_limit(contract, name, "Each HAProxy counts separately."):
+                table = f"{contract.name}_{period}"
+                sections[f"backend {table}"] = [f"stick-table type integer size 1 store gpc0,gpc0_rate({period})"]
+                refusals += [
+                    f"http-request track-sc{counter} int(1) table {table}",
+                    f"http-request deny deny_status 429 if {{ sc_gpc0_rate({counter}) ge {limit} }}",
+                    f"http-request sc-inc-gpc0({counter})",
+                ]
+        lines = ["mode http", *refusals, *_retries(contract), *_timeouts(contract), *_server(contract, there)]
+        sections[f"backend {contract.name}"] = lines
+    return "\n".join("\n    ".join([title, *lines]) + "\n" for title, lines in sections.items())
+
+
+def _retries(contract: Contract) -> list[str]:
+    if not (retries := contract.take_retries()):
+        return ["retries 0"]
+    reasons = ["conn-failure", "empty-response", "response-timeout"] if contract.on_network_errors else []
+    reasons += map(str, contract.take_statuses(STATUSES))
+    contract.differ("retry.delays_ms", "Retries immediately, and a failed connection after up to 1 s.")
+    contract.lose("retry.jitter", "Has no jitter.", Severity.HINT)
+    contract.lose("retry.max_retries", "Doesn't resend requests above tune.bufsize, 16 kB by default.", Severity.HINT)
+    lines = [f"retries {retries}", f"retry-on {' '.join(reasons) or 'none'}", "option http-buffer-request"]
+    if not contract.is_idempotent(otherwise=ONLY_SAFE):
+        lines.append(f"http-request disable-l7-retry unless {{ method {' '.join(SAFE_METHODS)} }}")
+    return lines
+
+
+def _timeouts(contract: Contract) -> list[str]:
+    connect, pause = contract.take("timeouts.connect_ms") or 10_000, silence(contract) or 60_000
+    contract.default("timeouts.connect_ms", "Waits 10 s for a connection.", Severity.HINT)
+    contract.differ("timeouts.read_ms", f"Ends an attempt after {pause:,} ms without data.", Severity.HINT)
+    contract.lose("retry.attempt_timeout_ms", "An attempt can continue as long as data arrives.")
+    contract.lose("timeouts.total_ms", "Only connecting and pauses have a timeout.")
+    return [f"timeout connect {units.plain(connect)}", f"timeout server {units.plain(pause)}"]
+
+
+def _server(contract: Contract, there: Address) -> list[str]:
+    server = f"server provider {there.in_url}:{there.port}"
+    if there.is_name:
+        contract.lose("endpoint", "Resolves the name at start and reload.", Severity.HINT)
+    if there.is_tls:
+        need_name(contract, there, "HAProxy")
+        server += f" ssl verify required ca-file {TRUSTED} verifyhost {there.host} sni str({there.host})"
+    prefix = [f"http-request set-path {there.safe_path.replace('%', '%%')}%[path]"] if there.path else []
+    return [f"http-request set-header Host {there.authority}", *prefix, server]
+
+
+HAPROXY = Dialect(
+    "haproxy",
+    "HAProxy",
+    ".cfg",
+    "text/plain",
+    "live",
+    "Add it with -f and reload. Services call 127.0.0.1:8080 with the contract's name as host.",
+    proxy("HAProxy", _text),
+)

@@ -1,0 +1,66 @@
+"""Circuit breakers and rate limits, as several dialects read them."""
+
+from typing import NamedTuple
+
+from ..record.findings import Severity
+from .base import Contract
+
+ACTIONS = {
+    "burst_per_second": "burst_action",
+    "requests_per_minute": "requests_per_minute_action",
+    "daily_quota": "daily_action",
+}
+
+
+class Breaker(NamedTuple):
+    """A circuit breaker, with defaults for the values that aren't stated."""
+
+    failure_percent: int
+    minimum_calls: int = 10
+    window_seconds: int = 60
+    open_seconds: int = 30
+    half_open_calls: int = 1
+
+    @property
+    def failures(self) -> int:
+        """The lowest number of failures that opens it."""
+        return -(-self.failure_percent * self.minimum_calls // 100)
+
+
+def breaker_of(contract: Contract) -> Breaker | None:
+    """Return the circuit breaker, unless it has no threshold or is forced closed."""
+    if contract.look("circuit_breaker.forced") == "closed":
+        contract.take_forced()
+        return None
+    if not contract.look("circuit_breaker.failure_percent"):
+        return None
+    found = Breaker(**{name: value for name in Breaker._fields if (value := contract.take(f"circuit_breaker.{name}"))})
+    contract.default("circuit_breaker.minimum_calls", f"Assumes {found.minimum_calls} calls.")
+    contract.default("circuit_breaker.window_seconds", f"Counts the calls of {found.window_seconds} s.", Severity.HINT)
+    contract.default("circuit_breaker.open_seconds", f"Stays open for {found.open_seconds} s.", Severity.HINT)
+    return found
+
+
+def take_limit(contract: Contract, name: str, counting: str) -> int | None:
+    """Return a limit for a library that refuses further calls. `counting` says how it counts them."""
+    limit: int | None = contract.take(f"rate_limit.{name}")
+    contract.lose(f"rate_limit.{name}", counting, Severity.HINT)
+    action = contract.take(f"rate_limit.{ACTIONS[name]}")
+    if limit and action != "reject_immediately":
+        severity = Severity.WARNING if action == "wait" else Severity.HINT
+        contract.lose(f"rate_limit.{ACTIONS[name]}", "Refuses the call with its own error.", severity)
+    return limit
+
+
+def lose_daily_quota(contract: Contract) -> None:
+    contract.lose("rate_limit.daily_quota", "Has no limit per day.")
+    contract.take("rate_limit.daily_action")
+
+
+def token_bucket(contract: Contract, counting: str) -> tuple[int, int] | None:
+    """Return the calls per minute and the size of a bucket that combines the limits per minute and per second."""
+    lose_daily_quota(contract)
+    minute, second = (take_limit(contract, name, counting) for name in ("requests_per_minute", "burst_per_second"))
+    if not (minute or second):
+        return None
+    return min(filter(None, (minute, second and second * 60))), min(filter(None, (minute, second)))

@@ -1,0 +1,59 @@
+"""The real libraries follow the files that are written for them."""
+
+import os
+import shutil
+import subprocess
+
+import httpx
+import pytest
+import tenacity
+
+from tests import tools
+
+from .cases import expected_of
+
+
+def has_waited(providers):
+    first, second = providers["recovers"].waits_ms
+    return first >= 38 and second >= 78
+
+
+@pytest.mark.parametrize(
+    ("dialect", "more"),
+    [
+        ("p-retry", ""),
+        ("got", "not-idempotent slow-attempt slow-call"),
+        ("axios-retry", "not-idempotent slow-attempt slow-call"),
+        ("cockatiel", "slow-attempt slow-call breaker forced"),
+    ],
+)
+def test_node(dialect, more):
+    with expected_of(dialect, more) as (text, calls, statuses, providers):
+        statuses += tools.node_statuses(dialect, text, calls)
+    assert has_waited(providers)
+
+
+def test_tenacity():
+    with (
+        expected_of("tenacity", "slow-attempt") as (text, calls, statuses, providers),
+        httpx.Client(timeout=1.5) as http,
+    ):
+        exec(text, module := {})
+        for contract, url in calls:
+            post = tenacity.retry(**module["arguments"](contract, httpx.TransportError))(http.post)
+            statuses.append(post(url).status_code)
+    assert has_waited(providers)
+
+
+@pytest.mark.parametrize(("dialect", "more"), [("failsafe-go", "limited"), ("gobreaker", "")])
+def test_go(dialect, more, tmp_path):
+    go, folder = tools.program("go"), shutil.copytree(tools.HERE / "go", tmp_path / "go")
+    (folder / "resilience").mkdir()
+    with expected_of(dialect, f"slow-attempt slow-call breaker forced {more}") as (text, calls, statuses, providers):
+        (folder / "resilience" / "generated.go").write_text(text)
+        command = [go, "run", "-gcflags=all=-N -l -dwarf=false", ".", *(part for call in calls for part in call)]
+        statuses += map(
+            int,
+            subprocess.check_output(command, cwd=folder, env=os.environ | {"CGO_ENABLED": "0"}, timeout=300).split(),
+        )
+    assert has_waited(providers)
