@@ -18,7 +18,7 @@ class Breaker(NamedTuple):
     failure_percent: int
     minimum_calls: int = 10
     window_seconds: int = 60
-    open_seconds: int = 30
+    open_seconds: int = 60
     half_open_calls: int = 1
 
     @property

@@ -66,6 +66,8 @@ def _waits(contract: Contract, total: int | None) -> Iterator[tuple[str, Any]]:
         delay = max(0, min(delay, longest - 1))
         instead = f"SmallRye refuses a delay as long as the whole call: the file contains {longest:,} ms at most."
         contract.lose("retry.delays_ms", instead, Severity.ERROR)
+        if spread:
+            contract.lose("retry.jitter", "The maximum cuts off the random range.", Severity.HINT)
     yield "retry.delay", delay
     yield "retry.delay-unit", "millis"
     yield "retry.jitter", spread

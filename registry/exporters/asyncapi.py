@@ -100,7 +100,7 @@ class _Description:
                 bindings={"amqp": {"is": "routingKey", "exchange": exchange}},
             )
             headers = {each.name: stated(description=each.value) for each in definition.message_headers if each.name}
-            message = stated(headers=headers and {"type": "object", "properties": headers})
+            message = {"headers": {"type": "object", "properties": headers}} if headers else {}
             self._message(channel, channel, "send", message, None)
             return
         channel = self.channel(contract.name, None, servers=servers)

@@ -130,7 +130,7 @@ def _parameters(contract: Contract, operation: Operation) -> Iterator[dict[str, 
 
 def _errors(contract: Contract) -> dict[str, Any]:
     """Return the error table as responses. OpenAPI only has ranges of a hundred, so others are listed."""
-    found = {}
+    found: dict[str, Any] = {}
     for row in contract.errors:
         covered = [status for status in range(100, 600) if row.covers(status)]
         hundreds = [first for first in range(100, 600, 100) if row.covers(first) and row.covers(first + 99)]

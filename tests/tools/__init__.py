@@ -44,7 +44,7 @@ def export_errors(files: dict[str, dict[str, Any]]) -> dict[str, str]:
 
 def node_statuses(dialect: str, text: str, calls: list[tuple[str, str]]) -> list[int]:
     """Make calls with a library for Node.js and the file that was written for it."""
-    return _answer(dialect, "modules.mjs", {"dialect": dialect, "text": text, "calls": calls})["statuses"]
+    return list(_answer(dialect, "modules.mjs", {"dialect": dialect, "text": text, "calls": calls})["statuses"])
 
 
 def program(name: str) -> str:

@@ -9,8 +9,6 @@ from ..base import Contract, Dialect, Rendering, Settings, besides, rendered, sp
 from . import values
 from .values import Values
 
-MEDIA_TYPES = {".mjs": "text/javascript", ".py": "text/x-python", ".go": "text/plain"}
-
 
 def _module(name: str, label: str, ending: str, read: Callable[[Contract], Values], how: str) -> Dialect:
     def write(settings: Settings) -> Rendering:
@@ -20,7 +18,7 @@ def _module(name: str, label: str, ending: str, read: Callable[[Contract], Value
         source = Path(__file__).with_name(f"{name}{ending}.txt").read_text().replace("TABLE", table)
         return rendered(source, [loss for each in found for loss in each.finish(name)], left, besides(settings))
 
-    return Dialect(name, label, ending, MEDIA_TYPES[ending], "restart", how, write)
+    return Dialect(name, label, ending, "text/plain", "restart", how, write)
 
 
 def _got(contract: Contract) -> Values:

@@ -65,7 +65,7 @@ class Message:
 
 
 def about(event: Event, integration: Integration | None) -> Message:
-    title = ": ".join(filter(None, (integration and integration.name, event_names.WORDS[event.kind])))
+    title = (f"{integration.name}: " if integration else "") + event_names.WORDS[event.kind]
     version_or_environment = event.subject.split("/")[2:3]
     lines = [" · ".join([f"By {event.actor_name}", *version_or_environment])]
     note = event.details.get("change_note") or event.details.get("reason") or event.details.get("note")

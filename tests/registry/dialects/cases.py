@@ -1,7 +1,7 @@
 """Contracts with failing providers, and what every library and gateway must do with them."""
 
 from contextlib import ExitStack, contextmanager
-from typing import NamedTuple
+from typing import Any, NamedTuple
 
 from registry.live.document import compile_settings
 from registry.record import documents
@@ -17,8 +17,8 @@ FAILS, HANGS = {"failures": 99}, {"failures": 1, "silent_s": 20}
 class Case(NamedTuple):
     """The calls that succeed, and the number of requests that the provider gets."""
 
-    policy: dict
-    provider: dict
+    policy: dict[str, Any]
+    provider: dict[str, Any]
     successes: list[bool]
     requests: int
 
@@ -60,7 +60,7 @@ def expected_of(dialect, more):
         served = compile_settings(documents.parse({"contracts": contracts}), "production")
         if "forced" in cases:
             served["contracts"]["forced"]["circuit_breaker"]["forced"] = "open"
-        calls, statuses = [(name, urls[name]) for name, each in cases.items() for _ in each.successes], []
+        calls, statuses = [(name, urls[name]) for name, each in cases.items() for _ in each.successes], list[int]()
         yield written(dialect, served).text, calls, statuses, providers
     results = iter(statuses)
     found = {

@@ -53,6 +53,7 @@ def spring_cloud_gateway(text, asked):
     [route] = yaml.safe_load(text)["spring"]["cloud"]["gateway"]["server"]["webflux"]["routes"]
     filters, limits = {each["name"]: each["args"] for each in route["filters"]}, route.get("metadata", {})
     does = {
+        "retry.max_retries": 0,
         "timeouts.connect_ms": limits.get("connect-timeout", 30_000),
         "timeouts.read_ms": limits.get("response-timeout"),
     }
@@ -82,6 +83,7 @@ def dapr(text, asked):
 def envoy_gateway(text, asked):
     spec = yaml.safe_load(text)["spec"]
     does = {
+        "retry.max_retries": 0,
         "timeouts.connect_ms": ms(first("connectTimeout: (.*)", text), 10_000),
         "timeouts.total_ms": ms(first("requestTimeout: (.*)", text), 15_000),
     }

@@ -17,7 +17,7 @@ NAME = "payments-api"
 ERRORS = range(400, 600)
 
 
-def ms(text: str | None, default: int | None = None) -> int | None:
+def ms(text: str | None, default: int | None = None) -> Any:
     """Return `1.5s`, `200ms`, `1m30s` or `00:00:01.5` in milliseconds."""
     if text is None:
         return default

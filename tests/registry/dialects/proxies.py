@@ -163,7 +163,7 @@ def spring_cloud_gateway(text: str, home: Path) -> Iterator[Proxy]:
 
 def _free_port() -> int:
     with socket.create_server(("127.0.0.1", 0)) as listener:
-        return listener.getsockname()[1]
+        return int(listener.getsockname()[1])
 
 
 @contextmanager

@@ -74,7 +74,9 @@ def assert_readable(dialect: Dialect, rendering: Rendering) -> None:
 @pytest.mark.parametrize("protocol", ["rest", "grpc"])
 def test_no_value_is_dropped_in_silence(name: str, protocol: str) -> None:
     """If a value is removed, either the file changes, or the value was reported as a difference."""
-    whole = compile_settings(documents.parse(spoiled({"contracts.0.protocol": protocol})), "production")
+    # The read timeout differs from that of an attempt, which some dialects use in its absence.
+    changes = {"contracts.0.protocol": protocol, "contracts.0.policy.timeouts.read_ms": 1_700}
+    whole = compile_settings(documents.parse(spoiled(changes)), "production")
     with_it = written(name, whole)
     contract = whole["contracts"]["payments-api"]
     if any(each.path == "contracts[payments-api]" for each in with_it.losses):

@@ -63,6 +63,7 @@ POLICIES = st.fixed_dictionaries({
 @example(policy={"retry": WAITING}, is_idempotent=True)
 @example(policy={"retry": WAITING | {"retry_on_statuses": [503], "jitter": "full"}}, is_idempotent=True)
 @example(policy={"retry": WAITING | {"retry_on_network_errors": True, "strategy": "fixed"}}, is_idempotent=False)
+@example(policy={"retry": WAITING | {"jitter": "equal"}, "timeouts": {"total_ms": 92}}, is_idempotent=False)
 def test_what_is_not_in_the_loss_report_is_exact(policy: dict[str, Any], is_idempotent: bool) -> None:
     changes = {"contracts.0.policy": policy, "contracts.0.idempotent": is_idempotent}
     served = compile_settings(documents.parse(spoiled(changes)), "production")

@@ -97,7 +97,10 @@ def test_bicep_compiles_the_file_without_warnings(tmp_path):
     (file := tmp_path / "main.bicep").write_text(said("azure-api-management").text)
     command = [tools.program("bicep"), "build", "--no-restore", "--stdout", file]
     done = subprocess.run(
-        command, capture_output=True, text=True, env=os.environ | {"DOTNET_SYSTEM_GLOBALIZATION_INVARIANT": "1"}
+        command,
+        capture_output=True,
+        text=True,
+        env=os.environ | {"DOTNET_SYSTEM_GLOBALIZATION_INVARIANT": "1", "DOTNET_ROLL_FORWARD": "Major"},
     )
     assert (done.returncode, done.stderr) == (0, "")
     fragment = ElementTree.fromstring(json.loads(done.stdout)["resources"][-1]["properties"]["value"])

@@ -3,6 +3,7 @@
 import os
 import shutil
 import subprocess
+from typing import Any
 
 import httpx
 import pytest
@@ -38,7 +39,7 @@ def test_tenacity():
         expected_of("tenacity", "slow-attempt") as (text, calls, statuses, providers),
         httpx.Client(timeout=1.5) as http,
     ):
-        exec(text, module := {})
+        exec(text, module := dict[str, Any]())
         for contract, url in calls:
             post = tenacity.retry(**module["arguments"](contract, httpx.TransportError))(http.post)
             statuses.append(post(url).status_code)

@@ -17,7 +17,9 @@ def demo():
 
 def export(name, record, contract=""):
     record = documents.parse(record) if isinstance(record, dict) else record
-    return exporters.File(exporters.find(name), contract).write(record, COVER)
+    exporter = exporters.find(name)
+    assert exporter
+    return exporters.File(exporter, contract).write(record, COVER)
 
 
 def of_demo(name):

@@ -84,6 +84,7 @@ def test_a_record_that_holds_them_is_read_and_cannot_be_submitted() -> None:
 @pytest.mark.parametrize("exporter", [*EVIDENCE, *FOR_TOOLS], ids=lambda each: each.name)
 def test_no_export_hides_them(exporter: Exporter) -> None:
     text = exporter.write(RECORD, Cover("A", "0.1", "", "", ""))
+    assert isinstance(text, str)
     assert visible(text) == text
     if exporter.name in ("json", "yaml"):
         assert yaml.safe_load(text) == documents.dump(RECORD)
