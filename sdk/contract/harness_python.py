@@ -2,9 +2,12 @@
 
 import asyncio
 import json
+import logging
 import sqlite3
 import sys
 import time
+from datetime import timedelta
+from pathlib import Path
 from typing import Any
 
 import httpx
@@ -15,12 +18,27 @@ from integration_registry import (
     NoSettings,
     Registry,
     __version__,
+    forget,
     process_once,
     schema,
     tracing,
 )
 
-CAN = ["public_keys", "credentials", "context", "events", "clock"]
+CAN = [
+    "public_keys",
+    "credentials",
+    "context",
+    "events",
+    "forget",
+    "clock",
+    "proxy",
+    "tls",
+    "files",
+    "listeners",
+    "problems",
+    "resolved",
+    "rollouts",
+]
 
 
 class Harness:
@@ -32,6 +50,7 @@ class Harness:
         self.client: Any = None
         self.face = "sync"
         self.skipped_s = 0.0
+        self.changes: list[tuple[int | None, int]] = []
         self.loop = asyncio.new_event_loop()
         self.database = sqlite3.connect(":memory:")
         self.database.execute(schema())
@@ -40,19 +59,30 @@ class Harness:
     def start(self, asked: dict[str, Any]) -> dict[str, Any]:
         self.stop({})
         self.face = asked.get("face", "sync")
-        self.registry = Registry(
-            asked["url"],
-            asked["token"],
-            cache_dir=asked["cache_dir"],
-            instance=asked["instance"],
-            public_keys=asked.get("public_keys"),
-            clock=(lambda: self.skipped_s) if asked.get("clock") else time.monotonic,
-        )
+        files = asked.get("tls")
+        tls = {"verify": files["certificate"], "cert": (files["certificate"], files["key"])} if files else {}
+        try:
+            self.registry = Registry(
+                asked["url"],
+                Path(asked["token_file"]) if "token_file" in asked else asked["token"],
+                cache_dir=asked["cache_dir"],
+                bootstrap_dir=asked.get("bootstrap_dir"),
+                instance=asked["instance"],
+                public_keys=asked.get("public_keys"),
+                proxy=asked.get("registry_proxy"),
+                clock=(lambda: self.skipped_s) if asked.get("clock") else time.monotonic,
+                **tls,
+            )
+        except ValueError as problem:
+            return {"invalid": str(problem)}
         self.integration = self.registry.integration(asked["integration"], wait_s=asked.get("wait_s", 2.0))
+        self.changes = []
+        self.integration.on_change(lambda old, new: 1 / 0)
+        self.integration.on_change(lambda old, new: self.changes.append((old and old.release, new.release)))
         tokens = iter(asked.get("credentials", ()))
         credentials = BearerToken(lambda: next(tokens)) if "credentials" in asked else None
         make = self.integration.async_http if self.face == "async" else self.integration.http
-        self.client = make("payments-api", credentials=credentials)
+        self.client = make("payments-api", credentials=credentials, proxy=asked.get("provider_proxy"), **tls)
         return {}
 
     def skip(self, asked: dict[str, Any]) -> dict[str, Any]:
@@ -82,8 +112,8 @@ class Harness:
             return {"error": "timeout"}
         except httpx.TransportError:
             return {"error": "network"}
-        except NoSettings:
-            return {"error": "no_settings"}
+        except NoSettings as problem:
+            return {"error": "no_settings", "message": str(problem)}
         return {"status": response.status_code, "body": response.text}
 
     def sent(self, asked: dict[str, Any]) -> httpx.Response:
@@ -94,7 +124,11 @@ class Harness:
     def state(self, asked: dict[str, Any]) -> dict[str, Any]:
         told = self.integration.report()
         breakers = {name: each["state"] for name, each in told["breakers"].items()}
-        return {"release": told["release"], "refused": self.integration.refused, "breakers": breakers}
+        return {"release": told["release"], "changes": self.changes, "breakers": breakers}
+
+    def resolved(self, asked: dict[str, Any]) -> dict[str, Any]:
+        self.integration.resolved(asked["attempt"])
+        return {}
 
     def process(self, asked: dict[str, Any]) -> dict[str, Any]:
         def effect(cursor: Any) -> None:
@@ -103,6 +137,8 @@ class Harness:
             if asked.get("roll_back"):
                 self.database.rollback()
 
+        if "window_s" in asked:
+            forget(self.database, timedelta(seconds=asked["window_s"]))
         try:
             return {"result": process_once(self.database, asked["event_id"], asked["group"], effect)}
         except RuntimeError:
@@ -110,6 +146,7 @@ class Harness:
 
 
 def main() -> None:
+    logging.disable()
     harness = Harness()
     print(json.dumps({"sdk": f"Python {__version__}", "can": CAN}), flush=True)
     for line in sys.stdin:

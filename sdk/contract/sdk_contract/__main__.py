@@ -5,6 +5,7 @@ import queue
 import sys
 import tempfile
 import time
+import traceback
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
@@ -30,22 +31,29 @@ class Result:
 def run(command: list[str], cases: list[Case], options: dict[str, Any], *, jobs: int = 4) -> Iterator[Result]:
     """Run the cases in parallel, each with its own servers, because they mostly wait."""
     free: queue.SimpleQueue[Harness] = queue.SimpleQueue()
-    for _ in range(jobs):
-        free.put(Harness(command))
+    started: list[Harness] = []
+
+    def start() -> Harness:
+        harness = Harness(command, beside=started[0] if started else None)
+        started.append(harness)
+        return harness
 
     def one(case: Case) -> Result:
         harness = free.get()
         result = run_one(case, harness, options)
         if "the harness" in result.problem:  # its state is unknown after a failure
-            harness.close()
-            harness = Harness(command)
+            harness = start()
         free.put(harness)
         return result
 
-    with ThreadPoolExecutor(jobs) as pool:
-        yield from pool.map(one, cases)
-    while not free.empty():
-        free.get().close()
+    try:
+        for _ in range(jobs):
+            free.put(start())
+        with ThreadPoolExecutor(jobs) as pool:
+            yield from pool.map(one, cases)
+    finally:
+        for each in started:
+            each.close()
 
 
 def run_one(case: Case, harness: Harness, options: dict[str, Any]) -> Result:
@@ -66,11 +74,9 @@ def run_one(case: Case, harness: Harness, options: dict[str, Any]) -> Result:
 
 
 def _where(problem: Exception) -> str:
-    trace = problem.__traceback__
-    while trace and trace.tb_next and trace.tb_next.tb_frame.f_code.co_filename.endswith("cases.py"):
-        trace = trace.tb_next
-    line = trace.tb_lineno if trace else 0
-    return f"cases.py, line {line}: {type(problem).__name__} {problem}".strip()
+    frames = traceback.extract_tb(problem.__traceback__)
+    frame = next((each for each in frames if Path(each.filename).parent.name == "cases"), frames[-1])
+    return f"{Path(frame.filename).name}, line {frame.lineno}: {type(problem).__name__} {problem}".strip()
 
 
 def tell(result: Result) -> None:
@@ -82,7 +88,9 @@ def tell(result: Result) -> None:
 
 def main() -> int:
     parser = argparse.ArgumentParser(prog="python -m sdk_contract", description=__doc__)
-    parser.add_argument("--only", help="settings, reports, calls, events, or a piece of a case's name")
+    parser.add_argument(
+        "--only", help="settings, connections, rollouts, reports, calls, events, or a piece of a case's name"
+    )
     parser.add_argument("--option", action="append", default=[], help="name=value, handed to the harness at each start")
     parser.add_argument("--jobs", type=int, default=4, help="how many cases at once")
     parser.add_argument("command", nargs="+", help="how the harness is started")

@@ -4,6 +4,7 @@ import json
 import queue
 import subprocess
 import threading
+from contextlib import suppress
 from typing import Any
 
 LONGEST_S = 30
@@ -13,49 +14,68 @@ class HarnessFailed(Exception):
     """Raised when the harness exits, doesn't respond in time, or reports an error."""
 
 
-class Harness:
-    """A harness process. Commands and responses are JSON objects, one per line."""
+class Process:
+    """A harness process. Commands and responses are JSON objects, one per line, that name their slot."""
 
     def __init__(self, command: list[str]) -> None:
         self._process = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
-        self._lines: queue.Queue[str | None] = queue.Queue()
+        self._responses: list[queue.Queue[dict[str, Any]]] = [queue.Queue()]
+        self._lock = threading.Lock()
         threading.Thread(target=self._read, daemon=True).start()
-        hello = self._next()
-        self.sdk = str(hello.get("sdk", "an SDK without a name"))
-        self.can = frozenset(hello.get("can", ()))
+        self.hello = self._next(0)
 
-    def ask(self, do: str, **details: Any) -> dict[str, Any]:
-        """Send a command. Return the value of "ok" in the response."""
-        assert self._process.stdin
+    def add_slot(self) -> int:
+        with self._lock:
+            self._responses.append(queue.Queue())
+            return len(self._responses) - 1
+
+    def ask(self, slot: int, command: dict[str, Any]) -> dict[str, Any]:
         try:
-            print(json.dumps({"do": do, **details}), file=self._process.stdin, flush=True)
+            with self._lock:
+                print(json.dumps({**command, "slot": slot}), file=self._process.stdin, flush=True)
         except BrokenPipeError:
             raise HarnessFailed("the harness has ended") from None
-        answer = self._next()
-        if "ok" not in answer:
-            raise HarnessFailed(str(answer.get("failed", answer)))
-        found: dict[str, Any] = answer["ok"]
-        return found
+        return self._next(slot)
 
     def close(self) -> None:
         self._process.kill()
         self._process.wait()
-        for pipe in (self._process.stdin, self._process.stdout):
-            if pipe:
-                pipe.close()
+        assert self._process.stdin
+        with suppress(BrokenPipeError):
+            self._process.stdin.close()
 
     def _read(self) -> None:
         assert self._process.stdout
-        for line in self._process.stdout:
-            self._lines.put(line)
-        self._lines.put(None)
+        with self._process.stdout as lines:
+            for response in map(json.loads, lines):
+                self._responses[response.get("slot", 0)].put(response)
+        for each in self._responses:
+            each.put({"failed": "the harness has ended"})
 
-    def _next(self) -> dict[str, Any]:
+    def _next(self, slot: int) -> dict[str, Any]:
         try:
-            line = self._lines.get(timeout=LONGEST_S)
+            response = self._responses[slot].get(timeout=LONGEST_S)
         except queue.Empty:
             raise HarnessFailed(f"the harness said nothing for {LONGEST_S} s") from None
-        if line is None:
-            raise HarnessFailed("the harness has ended")
-        found: dict[str, Any] = json.loads(line)
+        if "failed" in response:
+            raise HarnessFailed(str(response["failed"]))
+        return response
+
+
+class Harness:
+    """Controls one SDK. It shares the process of `beside` if that can run several SDKs at once."""
+
+    def __init__(self, command: list[str], beside: "Harness | None" = None) -> None:
+        shared = beside._process if beside and "parallel" in beside.can else None
+        self._process: Process = shared or Process(command)
+        self._slot = shared.add_slot() if shared else 0
+        self.sdk = str(self._process.hello.get("sdk", "an SDK without a name"))
+        self.can: frozenset[str] = frozenset(self._process.hello.get("can", ()))
+
+    def ask(self, do: str, **details: Any) -> dict[str, Any]:
+        """Send a command. Return the value of "ok" in the response."""
+        found: dict[str, Any] = self._process.ask(self._slot, {"do": do, **details})["ok"]
         return found
+
+    def close(self) -> None:
+        self._process.close()

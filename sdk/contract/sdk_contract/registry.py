@@ -128,6 +128,8 @@ class Registry(Serving):
         """Simulates a proxy in front of the registry."""
         self.answer_after_s = 0.0
         self.reports: list[dict[str, Any]] = []
+        self.features = ""
+        """The header X-Settings-Features of the last report."""
         self.report_answer: dict[str, Any] = {"report_every_seconds": 30}
         """Add `latency_buckets_ms` to receive the duration of calls, which SDKs may report."""
         self.resolved: list[dict[str, Any]] = []
@@ -207,6 +209,7 @@ class Registry(Serving):
         elif path == "/api/v1/settings/stream":
             self._stream(request)
         elif path == "/api/v1/instances" and request.command == "POST":
+            self.features = request.headers.get("X-Settings-Features", "")
             self.reports.append(json.loads(body))
             request.send(200, json.dumps(self.report_answer).encode(), {"Content-Type": "application/json"})
         elif path == "/api/v1/dead-letters/resolved" and request.command == "POST":

@@ -1,6 +1,7 @@
 """A small HTTP server in its own thread, whose handler can misbehave."""
 
 import contextlib
+import re
 import socket
 import ssl
 import struct
@@ -17,10 +18,16 @@ class Handler(BaseHTTPRequestHandler):
     owner: Any
 
     def answer(self) -> None:
+        self.path = re.sub("^http://[^/]+", "", self.path)  # as sent to a proxy
         with contextlib.suppress(ConnectionError, TimeoutError):
             self.owner.answer(self)
 
     do_GET = do_HEAD = do_POST = do_PUT = do_PATCH = do_DELETE = answer
+
+    def do_CONNECT(self) -> None:
+        """Act as a proxy whose tunnels all lead to this server."""
+        self.wfile.write(b"HTTP/1.1 200 OK\r\n\r\n")
+        self.close_connection = False
 
     def read_body(self) -> bytes:
         return self.rfile.read(int(self.headers.get("Content-Length") or 0))

@@ -37,8 +37,8 @@ def test_its_asynchronous_face_makes_calls_the_same_way() -> None:
 
 
 def test_an_sdk_that_obeys_nothing_fails() -> None:
-    calls = ("is forced", "retries as often", "breaker opens", "full limit", "one key", "after is waited")
-    needs_more = (*calls, "event", "rolls back")
+    calls = ("forced open and", "retries as often", "breaker opens", "full limit", "one key", "after is waited")
+    needs_more = (*calls, "effect once", "rolls back")
     cases = [each for each in CASES if any(words in each.name for words in needs_more)]
     results = list(run(command("naive"), cases, {}, jobs=8))
     assert [each.case.name for each in results if not each.problem] == []

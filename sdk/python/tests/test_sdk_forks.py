@@ -1,5 +1,6 @@
 """After a fork, such as by gunicorn --preload or uWSGI, each process follows the settings on its own."""
 
+import hashlib
 import json
 import os
 import subprocess
@@ -70,10 +71,20 @@ def test_a_process_that_was_forked_while_its_parent_asked_asks_by_itself(registr
     sdk, integration = settled(registry, connect)
     integration._follower._cadence.asking(sdk._clock())
     assert sdk.turn() == float("inf"), "an answer is on its way"
-    integration._follower.begin_anew()
+    integration._follower.begin_anew("child")
     registry.publish(2)
     sdk.turn()
     assert integration.settings.release == 2
+
+
+def test_a_forked_process_is_not_part_of_its_parents_rollout(registry: Registry, connect: Connect) -> None:
+    stable = json.loads(registry.release(1).body)
+    rollout = stable | {"revision": "2.0", "instances": [hashlib.sha256(b"parent").hexdigest()[:16]]}
+    registry.serve(registry.signed(stable | {"rollout": rollout}))
+    integration = connect(instance="parent").integration(INTEGRATION, wait_s=20)
+    assert integration.settings.revision == "2.0"
+    integration._follower.begin_anew("child")
+    assert integration.settings.revision == "1.1"
 
 
 def with_topic(body: bytes) -> dict[str, object]:

@@ -52,10 +52,19 @@ class Held:
     source: Source
     origin: str = ""
     """The registry that issued the release. Release numbers are only compared within the same registry."""
+    stable: Settings | None = None
+    """The settings of all other instances, if a rollout gives this one a new version."""
 
 
 def judge(
-    answer: Answer, *, integration: str, keys: Mapping[str, str], held: Held | None, source: Source, origin: str = ""
+    answer: Answer,
+    *,
+    integration: str,
+    keys: Mapping[str, str],
+    held: Held | None,
+    source: Source,
+    origin: str = "",
+    instance: str = "",
 ) -> Held:
     """Return the settings to use from now on, or raise Refused. The signature is verified before the body is parsed."""
     digest = hashlib.sha256(answer.body).hexdigest()
@@ -68,7 +77,7 @@ def judge(
             raise Refused("the body is not what its ETag says: its SHA-256 differs", number) from None
         raise
     try:
-        settings = parse(answer.body)
+        stable, settings = parse(answer.body), parse(answer.body, instance)
     except Unusable as problem:
         raise Refused(str(problem), claimed_release(answer.body)) from None
     if settings.integration != integration:
@@ -77,7 +86,7 @@ def judge(
     etag = f'"{settings.release}-{digest}"'
     if held is not None and held.origin == origin:
         _must_follow(settings, etag, held)
-    return Held(settings, etag, source, origin)
+    return Held(settings, etag, source, origin, None if stable == settings else stable)
 
 
 def _verify(answer: Answer, keys: Mapping[str, str], number: int | None) -> None:

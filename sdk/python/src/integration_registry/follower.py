@@ -69,8 +69,9 @@ class Follower:
         random: Random,
         changed: Callable[[], None],
         replaced: Replaced,
+        instance: str = "",
     ) -> None:
-        self.integration = integration
+        self.integration, self._instance = integration, instance
         self.held = held
         self.refusal: Refusal | None = None
         self.problem: str | None = None
@@ -99,10 +100,13 @@ class Follower:
         except Refused as refused:
             log.warning("%s: the %s settings are not used: %s", self.integration, source, refused.reason)
 
-    def begin_anew(self) -> None:
+    def begin_anew(self, instance: str) -> None:
         """Reset the locks and events in a forked process, where the threads that may have held them do not exist."""
         self._lock, self._turning = threading.Lock(), threading.Lock()
         self.answered, self.ready = _copied(self.answered), _copied(self.ready)
+        self._instance = instance
+        if self.held and self.held.stable:  # the rollout names the parent process only
+            self.held = replace(self.held, settings=self.held.stable, stable=None)
         self._cadence.now()
 
     def hint(self, etag: str, now: float, spread_s: float = HINT_SPREAD_S) -> None:
@@ -205,7 +209,15 @@ class Follower:
 
     def _judged(self, answer: Answer, source: Source, origin: str) -> Held:
         keys = self._keys.known
-        return judge(answer, integration=self.integration, keys=keys, held=self.held, source=source, origin=origin)
+        return judge(
+            answer,
+            integration=self.integration,
+            keys=keys,
+            held=self.held,
+            source=source,
+            origin=origin,
+            instance=self._instance,
+        )
 
     def hold(self, held: Held) -> None:
         before = self.held

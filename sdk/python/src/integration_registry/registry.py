@@ -175,7 +175,7 @@ class Registry(forks.Forked):
         self.instance = f"{socket.gethostname()}-{os.getpid()}-{secrets.token_hex(3)}"[:200]
         self.started_at = datetime.now(UTC)
         for follower in self._followers.values():
-            follower.begin_anew()
+            follower.begin_anew(self.instance)
         for integration in self._integrations.values():
             integration.begin_anew()
 
@@ -216,6 +216,7 @@ class Registry(forks.Forked):
             random=self._random,
             changed=self.report_soon,
             replaced=replaced,
+            instance=self.instance,
         )
         if self._bootstrap and (kept := read_kept(self._bootstrap.path(name))):
             follower.take_kept(kept, "bootstrap")

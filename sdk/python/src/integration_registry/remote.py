@@ -209,7 +209,7 @@ class Remote(forks.Forked):
 
     def _post(self, path: str, document: Mapping[str, Any]) -> httpx.Response:
         with _as_away(), ending_at(time.monotonic() + LONGEST_S):
-            response = self._client.post(path, json=document)
+            response = self._client.post(path, json=document, headers={"X-Settings-Features": "rollouts"})
         self._refuse(response)
         return response
 

@@ -1,5 +1,6 @@
 """The settings of a release as immutable, typed objects whose values are within their limits. No I/O."""
 
+import hashlib
 import json
 import re
 from collections.abc import Callable, Mapping
@@ -159,17 +160,23 @@ class Settings:
     override: Override | None = None
 
 
-def parse(body: bytes) -> Settings:
-    """Parse the body of a release. Unknown fields are ignored, so that later versions can add some. Raises Unusable."""
+def parse(body: bytes, instance: str = "") -> Settings:
+    """Parse the body of a release, using the settings of its rollout if that names `instance`.
+
+    Unknown fields are ignored, so that later versions can add some. Raises Unusable.
+    """
     whole = _Part("", read_object(body))
-    release = _content(whole)
+    rollout = whole.part("rollout")
+    digest = hashlib.sha256(instance.strip().encode()).hexdigest()[:16]
+    version = rollout if rollout and digest in rollout.items("instances") else whole
     return Settings(
-        **release,
+        integration=whole.needed_text("integration"),
+        **_content(version),
         environment=whole.needed_text("environment"),
         release=whole.needed_whole("release"),
         epoch=whole.needed_whole("epoch"),
-        revision=whole.needed_text("revision"),
-        content_hash=whole.needed_text("content_hash"),
+        revision=version.needed_text("revision"),
+        content_hash=version.needed_text("content_hash"),
         override=_override(whole.part("override")),
     )
 
@@ -178,7 +185,7 @@ def parse_defaults(integration: str, document: Mapping[str, Any]) -> Settings:
     """Parse settings defined in a program, with the same limits. Contracts, topics and tracing are sufficient."""
     whole = _Part("", {"integration": integration, **document})
     environment = whole.text("environment") or ""
-    return Settings(**_content(whole), environment=environment)
+    return Settings(whole.needed_text("integration"), **_content(whole), environment=environment)
 
 
 def claimed_release(body: bytes) -> int | None:
@@ -312,7 +319,6 @@ class _Part:
 
 def _content(whole: _Part) -> dict[str, Any]:
     return {
-        "integration": whole.needed_text("integration"),
         "contracts": {name: _contract(name, part) for name, part in whole.parts("contracts").items()},
         "topics": {name: _topic(name, part) for name, part in whole.parts("topics").items()},
         "tracing": _tracing(whole.part("tracing")),

@@ -1,0 +1,60 @@
+"""A rollout gives a new version to the instances that it names. All others keep the rest of the release."""
+
+import hashlib
+import json
+
+from ..bench import PATIENCE_S, Bench, case
+from ..provider import Reply
+
+
+def _roll_out(bench: Bench, instance: str, *, max_retries: int) -> str:
+    """Serve release 2, with two retries and a rollout to one instance. Return the content hash of the rollout."""
+    stable = json.loads(bench.registry.release(2, endpoint=bench.provider.url).body)
+    new = json.loads(bench.registry.release(9, endpoint=bench.provider.url, retry={"max_retries": max_retries}).body)
+    rollout = {name: new[name] for name in ("revision", "content_hash", "contracts", "topics", "tracing")}
+    rollout["instances"] = [hashlib.sha256(instance.encode()).hexdigest()[:16]]
+    bench.registry.serve(bench.registry.signed(stable | {"rollout": rollout}))
+    return str(new["content_hash"])
+
+
+def _attempts(bench: Bench) -> int:
+    bench.provider.forget()
+    bench.provider.usual = Reply(500)
+    bench.call()
+    return len(bench.provider.seen)
+
+
+@case("rollouts", "rollouts")
+def a_named_instance_uses_and_reports_the_new_version_until_the_next_release(bench: Bench) -> None:
+    bench.obey()
+    content_hash = _roll_out(bench, "bench-1", max_retries=0)
+    bench.within(PATIENCE_S, lambda: bench.reported().get("content_hash") == content_hash, "the new version's hash")
+    assert (_attempts(bench), bench.reported()["release"], bench.registry.features) == (1, 2, "rollouts")
+    bench.change(3)
+    assert _attempts(bench) == 3
+
+
+@case("rollouts")
+def another_instance_ignores_even_an_unsafe_rollout(bench: Bench) -> None:
+    bench.obey()
+    _roll_out(bench, "bench-2", max_retries=1_000)
+    bench.uses(2)
+    assert _attempts(bench) == 3
+
+
+@case("rollouts", "rollouts")
+def a_named_instance_refuses_an_unsafe_rollout(bench: Bench) -> None:
+    bench.obey()
+    _roll_out(bench, "bench-1", max_retries=1_000)
+    bench.within(PATIENCE_S, lambda: bench.reported().get("refused"), "a report of the refusal")
+    assert (bench.reported()["refused"]["release"], bench.state()["release"]) == (2, 1)
+
+
+@case("rollouts")
+def a_shared_cache_does_not_spread_a_rollout(bench: Bench) -> None:
+    _roll_out(bench, "bench-1", max_retries=0)
+    bench.start(wait_s=PATIENCE_S)
+    bench.harness.ask("stop")
+    bench.registry.stop()
+    bench.start(instance="bench-2")
+    assert _attempts(bench) == 3
