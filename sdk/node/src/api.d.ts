@@ -1,0 +1,199 @@
+/** The public interface. `npm test` checks the source against it. */
+
+export const VERSION: string;
+
+export interface RegistryOptions {
+  url: string;
+  /** A service token. A file is read before each request; a function is called again when its token is refused. */
+  token: TokenSource;
+  /** A folder for the last good settings. */
+  cacheDir?: string;
+  /** A folder with files to start from, written by the `pull` command. */
+  bootstrapDir?: string;
+  /** Settings by integration, in the format of a release, for when there are no others. */
+  defaults?: Record<string, object>;
+  /** The only keys to trust, in hexadecimal by ID. By default, the registry is asked for its keys. */
+  publicKeys?: Record<string, string>;
+  /** The name of this process in the registry. */
+  instance?: string;
+  /** Set to false to send no reports. */
+  report?: boolean;
+  /** An undici dispatcher, for a proxy, a private CA or a client certificate. */
+  dispatcher?: object;
+  /** Defaults to `console`. */
+  logger?: Logger;
+}
+
+export type TokenSource = string | { file: string } | (() => string | Promise<string>);
+
+export interface Logger {
+  warn(message: string): void;
+}
+
+/** A connection to a registry, with the token of one system in one environment. */
+export class Registry {
+  constructor(options: RegistryOptions);
+  readonly instance: string;
+  /** Resolves as soon as the integration has settings, or after `waitMs` (2,000) without them. */
+  integration(name: string, options?: { waitMs?: number }): Promise<Integration>;
+  /** Stops following the settings, so that the process can exit. Clients keep the current ones. */
+  close(): Promise<void>;
+}
+
+/** A registry for tests, without network access. */
+export class OfflineRegistry {
+  constructor(settings: Record<string, object>);
+  readonly instance: string;
+  integration(name: string): Promise<Integration>;
+  /** Replaces the settings, like a new release. */
+  change(name: string, settings: object): void;
+  close(): Promise<void>;
+}
+
+export interface Integration {
+  readonly name: string;
+  /** The current settings. Throws NoSettingsError if there are none. */
+  readonly settings: Settings;
+  /** Why the last request to the registry failed. */
+  readonly problem: string | undefined;
+  /** Why the newest release was refused. */
+  readonly refused: string | undefined;
+  /** Returns a fetch for a contract. All of them share the contract's circuit breaker and rate limits. */
+  http(contract: string, options?: HttpOptions): LiveFetch;
+  topic(name: string): Topic;
+  breakerState(contract: string): BreakerState;
+  counters(contract: string): Counters;
+  /** Calls the listener after each change. Returns a function that removes it. */
+  onChange(listener: Listener): () => void;
+  /** Reports a redriven message as processed. Pass its header `x-registry-attempt`, if it has one. */
+  resolved(attempt: unknown): void;
+}
+
+export type Listener = (previous: Settings | undefined, current: Settings) => unknown;
+export type BreakerState = "closed" | "open" | "half_open" | "forced_open" | "forced_closed";
+export type Counters = Record<"calls" | "failures" | "retries" | "rejected" | "timeouts", number>;
+
+export interface HttpOptions {
+  /** Replaces the endpoint in the settings. */
+  baseUrl?: string;
+  /** Returns a bearer token for the provider. Called at first, and again when the provider refuses the token. */
+  credentials?: () => string | Promise<string>;
+  /** An undici dispatcher, for a proxy, a private CA or a client certificate. */
+  dispatcher?: object;
+  /** The function to wrap. Defaults to the global fetch. */
+  fetch?: typeof fetch;
+}
+
+export interface CallOptions extends RequestInit {
+  /** Resolve when the headers arrive. The body must be read within the call's total time. */
+  stream?: boolean;
+}
+
+export type LiveFetch = (input: string | URL | Request, init?: CallOptions) => Promise<LiveResponse>;
+export type LiveResponse = Response & { readonly verdict: Verdict };
+
+export interface Verdict {
+  attempts: number;
+  /** The action and the code in the error table. */
+  action?: string;
+  code?: string;
+  /** What prevented another attempt. */
+  stoppedBy?: "retries" | "time" | "circuit" | "limit" | "unsafe";
+}
+
+export interface Settings {
+  readonly integration: string;
+  readonly environment: string;
+  /** 0 for defaults. */
+  readonly release: number;
+  readonly epoch: number;
+  readonly revision: string;
+  readonly contentHash: string;
+  readonly contracts: ReadonlyMap<string, Contract>;
+  readonly topics: ReadonlyMap<string, Topic>;
+  readonly tracing: Readonly<{ requestId: boolean; traceparent: boolean; samplingPercent: number }>;
+}
+
+export type Contract = Readonly<{
+  name: string;
+  endpoint?: string;
+  idempotent?: boolean;
+  idempotencyHeader?: string;
+  retry: Retry;
+  breaker?: Breaker;
+  limits: readonly Limit[];
+  timeouts: Readonly<{ connectMs: number; readMs: number; totalMs: number }>;
+  errors: readonly ErrorRow[];
+}>;
+
+export type Retry = Readonly<{
+  maxRetries: number;
+  delaysMs: readonly number[];
+  jitter: string;
+  onStatuses: readonly number[];
+  onNetworkErrors: boolean;
+  attemptTimeoutMs?: number;
+}>;
+
+export type Breaker = Readonly<{
+  failurePercent: number;
+  windowSeconds: number;
+  minimumCalls: number;
+  openSeconds: number;
+  halfOpenCalls: number;
+  forced?: string;
+}>;
+
+export type Limit = Readonly<{ name: string; calls: number; seconds: number; action: string }>;
+export type ErrorRow = Readonly<{ status: string; code?: string; action?: string }>;
+
+export type Topic = Readonly<{
+  name: string;
+  broker?: string;
+  key?: string;
+  deadLetter?: string;
+  ordering?: string;
+  deduplicationWindowMs?: number;
+}>;
+
+export class NoSettingsError extends Error {}
+export class TimeoutError extends Error {}
+
+export class CircuitOpenError extends Error {
+  constructor(contract: string, retryInMs: number | undefined);
+  readonly contract: string;
+  /** Undefined if an override holds the breaker open. */
+  readonly retryInMs: number | undefined;
+}
+
+export class LimitReachedError extends Error {
+  constructor(contract: string, limit: string, retryInMs: number);
+  readonly contract: string;
+  readonly limit: string;
+  readonly retryInMs: number;
+}
+
+export interface TraceContext {
+  requestId?: string;
+  traceparent?: string;
+  tracestate?: string;
+}
+
+/** Passes the tracing headers of an incoming request on to all calls that `work` makes. */
+export function withTracing<T>(context: TraceContext, work: () => T): T;
+
+export interface PoolClient {
+  query(text: string, values?: unknown[]): Promise<{ rowCount: number | null }>;
+  release(destroy?: boolean): void;
+}
+
+/** Handles each event once, in a PostgreSQL database. Takes a pool of the `pg` package. */
+export class ProcessedEvents<Client extends PoolClient = PoolClient> {
+  constructor(pool: { connect(): Promise<Client> }, options?: { table?: string });
+  /** The statement that creates the table. */
+  readonly schema: string;
+  /** Runs the effect and stores the event's ID in one transaction. Acknowledge the message after either result. */
+  processOnce(eventId: string, group: string, effect: (client: Client) => unknown): Promise<"done" | "duplicate">;
+  /** Deletes IDs that are older than the window, and returns their number. */
+  forget(windowMs: number): Promise<number>;
+}

@@ -1,0 +1,122 @@
+/** @import { RegistryOptions } from "./api.js" */
+/** @import { Integration } from "./integration.js" */
+/** @import { Remote } from "./remote.js" */
+/** @import { SignedRelease, VerifiedRelease } from "./verification.js" */
+import { describe } from "./errors.js";
+import { StatusError, requestedWaitMs } from "./remote.js";
+import { Schedule } from "./schedule.js";
+import * as store from "./store.js";
+import { Backoff, between } from "./timing.js";
+import { RefusedRelease, requireSuccessor, verifyRelease } from "./verification.js";
+
+const POLL_MS = 30_000;
+const MIN_GAP_MS = 500;
+// All instances receive a hint at the same moment.
+const HINT_SPREAD_MS = 100;
+
+/** Keeps the settings of one integration up to date. */
+export class Follower {
+  #remote;
+  #options;
+  /** @type {Map<string, string | undefined>} */
+  #keys;
+  #backoff = new Backoff();
+  /** @type {VerifiedRelease | undefined} */
+  #current;
+  #isConfirmed = false;
+  #loaded;
+  #markReady = () => {};
+  /** Resolves when there are settings and the registry was asked once, or when waiting is pointless. */
+  #ready = new Promise((resolve) => (this.#markReady = () => resolve(undefined)));
+  /** The registry only accepts reports about integrations that it serves to the token. */
+  isServed = false;
+
+  /**
+   * @param {Integration} integration @param {Remote} remote
+   * @param {RegistryOptions & { instance: string, clock: () => number }} options
+   */
+  constructor(integration, remote, options) {
+    this.integration = integration;
+    this.#remote = remote;
+    this.#options = options;
+    this.#keys = new Map(Object.entries(options.publicKeys ?? {}));
+    this.#loaded = this.#load(options.bootstrapDir).then(() => this.#load(options.cacheDir));
+    this.schedule = new Schedule(() => this.#poll(), options.clock);
+  }
+
+  /** @param {number} ms */
+  async waitForSettings(ms) {
+    await this.#loaded;
+    let timer;
+    await Promise.race([this.#ready, new Promise((resolve) => (timer = setTimeout(resolve, ms)))]);
+    clearTimeout(timer);
+  }
+
+  /** Asks for the settings soon, unless this ETag is in use. @param {string} [etag] */
+  hint(etag) {
+    if (!etag || etag !== this.#current?.etag) this.schedule.runWithin(between(0, HINT_SPREAD_MS));
+  }
+
+  async #poll() {
+    await this.#loaded;
+    this.schedule.pause(MIN_GAP_MS);
+    try {
+      const signed = await this.#remote.release(this.integration.name, this.#current?.etag);
+      this.isServed = true;
+      if (signed) await this.#receive(signed);
+      if (!this.#isConfirmed) this.integration.reportSoon();
+      this.#isConfirmed = true;
+      this.integration.problem = undefined;
+      this.integration.setRefusal(undefined);
+      this.#backoff.reset();
+      this.schedule.runWithin(POLL_MS * between(0.8, 1.2));
+    } catch (error) {
+      if (!this.#remote.isClosed) this.#fail(error);
+    }
+    if (this.integration.hasSettings) this.#markReady();
+  }
+
+  /** @param {unknown} error */
+  #fail(error) {
+    const reason = describe(error).slice(0, 500);
+    if (reason !== this.integration.problem) this.integration.warn(`the settings can't be updated: ${reason}`);
+    this.integration.problem = reason;
+    if (error instanceof RefusedRelease && error.release) this.integration.setRefusal({ release: error.release, reason });
+    if (error instanceof StatusError && error.isUnauthorized) this.#markReady();
+    const waitMs = this.#backoff.next(requestedWaitMs(error));
+    if (requestedWaitMs(error)) this.schedule.pause(waitMs);
+    this.schedule.runWithin(waitMs);
+  }
+
+  /** @param {SignedRelease} signed */
+  async #receive(signed) {
+    const { publicKeys, cacheDir } = this.#options;
+    let key = this.#keys.get(signed.keyId);
+    if (!key && !publicKeys && signed.keyId) key = await this.#remote.publicKey(signed.keyId);
+    const { etag } = this.#apply(signed, key);
+    this.#keys.set(signed.keyId, key);
+    if (!cacheDir) return;
+    await store.save(cacheDir, this.integration.name, { ...signed, key, etag }).catch((error) => {
+      this.integration.warn(`the settings can't be saved: ${describe(error)}`);
+    });
+  }
+
+  /** @param {string | undefined} folder */
+  async #load(folder) {
+    try {
+      const stored = folder && (await store.load(folder, this.integration.name));
+      if (stored) this.#apply(stored, this.#options.publicKeys ? this.#keys.get(stored.keyId) : stored.key);
+    } catch (error) {
+      this.integration.warn(`the settings in ${folder} are not used: ${describe(error)}`);
+    }
+  }
+
+  /** @param {SignedRelease} signed @param {string | undefined} key */
+  #apply(signed, key) {
+    const next = verifyRelease(signed, { key, integration: this.integration.name, instance: this.#options.instance });
+    if (this.#current) requireSuccessor(next, this.#current, this.#isConfirmed);
+    if (next.etag !== this.#current?.etag) this.integration.apply(next.settings);
+    this.#current = next;
+    return next;
+  }
+}

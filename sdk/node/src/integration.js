@@ -1,0 +1,142 @@
+/** @import * as api from "./api.js" */
+import { NoSettingsError, describe } from "./errors.js";
+import { liveFetch } from "./fetch.js";
+import { Gate } from "./gate.js";
+
+const MAX_RESOLVED_ATTEMPTS = 10_000;
+
+/** @typedef {{ release: number, reason: string }} Refusal */
+
+/** One integration: its current settings, and the state of its contracts. */
+export class Integration {
+  #logger;
+  #appliedAt = new Date();
+  /** @type {api.Settings | undefined} */
+  #settings;
+  /** @type {Refusal | undefined} */
+  #refusal;
+  /** @type {Map<string, Gate>} */
+  #gates = new Map();
+  /** @type {Set<api.Listener>} */
+  #listeners = new Set();
+  /** @type {string | undefined} */
+  problem;
+  /** @type {number[]} */
+  resolvedAttempts = [];
+
+  /** @param {string} name @param {api.Logger} logger */
+  constructor(name, logger = console, reportSoon = () => {}) {
+    this.name = name;
+    this.#logger = logger;
+    this.reportSoon = reportSoon;
+  }
+
+  get settings() {
+    if (this.#settings) return this.#settings;
+    throw new NoSettingsError(`${this.name} has no settings: ${this.problem ?? "none were received yet"}`);
+  }
+
+  get hasSettings() {
+    return this.#settings !== undefined;
+  }
+
+  get refused() {
+    return this.#refusal?.reason;
+  }
+
+  /** @param {string} contract @param {api.HttpOptions} options */
+  http(contract, options = {}) {
+    return liveFetch(this, this.#gate(contract), options);
+  }
+
+  /** @param {string} name */
+  contract(name) {
+    return this.#find("contract", this.settings.contracts, name);
+  }
+
+  /** @param {string} name */
+  topic(name) {
+    return this.#find("topic", this.settings.topics, name);
+  }
+
+  /** @param {string} contract */
+  breakerState(contract) {
+    return this.#gate(contract).breaker.state(performance.now());
+  }
+
+  /** @param {string} contract */
+  counters(contract) {
+    return { ...this.#gate(contract).counters };
+  }
+
+  /** @param {api.Listener} listener */
+  onChange(listener) {
+    this.#listeners.add(listener);
+    return () => void this.#listeners.delete(listener);
+  }
+
+  /** @param {unknown} attempt */
+  resolved(attempt) {
+    if (!/^\d{1,15}$/.test(String(attempt)) || this.resolvedAttempts.length >= MAX_RESOLVED_ATTEMPTS) return;
+    this.resolvedAttempts.push(Number(String(attempt)));
+    this.reportSoon();
+  }
+
+  /** @param {api.Settings} settings */
+  apply(settings) {
+    const previous = this.#settings;
+    this.#settings = settings;
+    this.#appliedAt = new Date();
+    for (const [name, gate] of this.#gates) gate.configure(settings.contracts.get(name));
+    this.reportSoon();
+    for (const listener of [...this.#listeners]) {
+      const notify = async () => listener(previous, settings);
+      notify().catch((error) => this.warn(`a listener failed: ${describe(error)}`));
+    }
+  }
+
+  /** @param {Refusal | undefined} refusal */
+  setRefusal(refusal) {
+    if (refusal?.release !== this.#refusal?.release) this.reportSoon();
+    this.#refusal = refusal;
+  }
+
+  /** @param {string} message */
+  warn(message) {
+    this.#logger.warn(`integration-registry: ${this.name}: ${message}`);
+  }
+
+  /** Returns this integration's part of an instance report. @param {boolean} withLatency */
+  report(withLatency) {
+    const released = this.#settings?.release ? this.#settings : undefined;
+    const gates = [...this.#gates.values()].filter((gate) => this.#settings?.contracts.has(gate.name));
+    /** @param {(gate: Gate) => object} read */
+    const byContract = (read) => Object.fromEntries(gates.map((gate) => [gate.name, read(gate)]));
+    return {
+      release: released?.release ?? null,
+      content_hash: released?.contentHash ?? null,
+      applied_at: released ? this.#appliedAt : null,
+      refused: this.#refusal ?? null,
+      breakers: byContract(({ breaker }) => ({ state: breaker.state(performance.now()), since: breaker.since })),
+      counters: byContract((gate) => ({ ...gate.counters, latency: withLatency ? gate.latency() : undefined })),
+    };
+  }
+
+  /** @param {string} contract */
+  #gate(contract) {
+    let gate = this.#gates.get(contract);
+    if (!gate) {
+      gate = new Gate(contract, this.reportSoon);
+      gate.configure(this.#settings?.contracts.get(contract));
+      this.#gates.set(contract, gate);
+    }
+    return gate;
+  }
+
+  /** @template T @param {string} kind @param {ReadonlyMap<string, T>} entries @param {string} name */
+  #find(kind, entries, name) {
+    const found = entries.get(name);
+    if (found) return found;
+    throw new NoSettingsError(`${this.name} has no ${kind} "${name}"; it has: ${[...entries.keys()].join(", ") || "none"}`);
+  }
+}

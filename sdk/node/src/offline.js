@@ -1,0 +1,33 @@
+import { Integration } from "./integration.js";
+import { parseDefaults } from "./settings.js";
+
+export class OfflineRegistry {
+  instance = "offline";
+  #release = 0;
+  /** @type {Map<string, Integration>} */
+  #integrations = new Map();
+
+  /** @param {Record<string, object>} settings */
+  constructor(settings) {
+    for (const [name, document] of Object.entries(settings)) this.change(name, document);
+  }
+
+  /** @param {string} name */
+  async integration(name) {
+    return this.#named(name);
+  }
+
+  /** @param {string} name @param {object} settings */
+  change(name, settings) {
+    this.#named(name).apply({ ...parseDefaults(name, settings), release: ++this.#release });
+  }
+
+  async close() {}
+
+  /** @param {string} name */
+  #named(name) {
+    const integration = this.#integrations.get(name) ?? new Integration(name);
+    this.#integrations.set(name, integration);
+    return integration;
+  }
+}

@@ -1,0 +1,86 @@
+/** @import { RegistryOptions } from "./api.js" */
+import { randomBytes } from "node:crypto";
+import { hostname } from "node:os";
+import { Follower } from "./follower.js";
+import { Integration } from "./integration.js";
+import { Remote } from "./remote.js";
+import { Reporter } from "./reporter.js";
+import { Schedule } from "./schedule.js";
+import { parseDefaults } from "./settings.js";
+import { ChangeStream } from "./stream.js";
+
+const TOKEN_CHECK_MS = 10_000;
+const NAME = /^[a-z0-9][a-z0-9.-]{0,99}$/;
+
+export class Registry {
+  #options;
+  #defaults;
+  #remote;
+  #stream;
+  #reporter;
+  #tokenCheck;
+  /** @type {Map<string, Follower>} */
+  #followers = new Map();
+
+  /** @param {RegistryOptions} options @param {() => number} clock replaced by the contract suite */
+  constructor(options, clock = () => performance.now()) {
+    const instance = options.instance?.trim() || `${hostname()}-${process.pid}-${randomBytes(3).toString("hex")}`;
+    this.instance = instance.slice(0, 200);
+    this.#options = { ...options, instance: this.instance, clock };
+    this.#defaults = Object.entries(options.defaults ?? {}).map(([name, document]) => parseDefaults(name, document));
+    this.#remote = new Remote(options);
+    this.#stream = new ChangeStream(this.#remote, this.#followers, clock);
+    this.#reporter = new Reporter(this.#remote, this.#followers, this.instance);
+    this.#tokenCheck = new Schedule(() => this.#checkToken(), clock);
+    if (options.report === false) this.#reporter.schedule.stop();
+  }
+
+  /** @param {string} name */
+  async integration(name, { waitMs = 2_000 } = {}) {
+    const follower = this.#followers.get(name) ?? this.#follow(name);
+    await follower.waitForSettings(waitMs);
+    return follower.integration;
+  }
+
+  async close() {
+    this.#remote.close();
+    await Promise.all(this.#schedules().map((each) => each.stop()));
+  }
+
+  /** Sends the requests for settings that are due. For the contract suite, after it has moved the clock. */
+  async pollIfDue() {
+    await this.#tokenCheck.runIfDue();
+    for (const follower of this.#followers.values()) await follower.schedule.runIfDue();
+  }
+
+  /** @param {string} name */
+  #follow(name) {
+    if (this.#remote.isClosed) throw new Error("the registry is closed");
+    if (typeof name !== "string" || !NAME.test(name)) throw new TypeError(`"${name}" is not the name of an integration`);
+    const integration = new Integration(name, this.#options.logger, () => this.#reporter.reportSoon());
+    const defaults = this.#defaults.find((each) => each.integration === name);
+    if (defaults) integration.apply(defaults);
+    const follower = new Follower(integration, this.#remote, this.#options);
+    follower.schedule.runWithin(0);
+    if (!this.#followers.size) {
+      this.#stream.schedule.runWithin(0);
+      this.#tokenCheck.runWithin(TOKEN_CHECK_MS);
+    }
+    this.#followers.set(name, follower);
+    return follower;
+  }
+
+  async #checkToken() {
+    this.#tokenCheck.runWithin(TOKEN_CHECK_MS);
+    if (!(await this.#remote.hasNewToken())) return;
+    for (const schedule of this.#schedules()) {
+      schedule.pause(0);
+      schedule.runWithin(0);
+    }
+  }
+
+  #schedules() {
+    const workers = [this.#stream, this.#reporter, ...this.#followers.values()];
+    return [this.#tokenCheck, ...workers.map((each) => each.schedule)];
+  }
+}

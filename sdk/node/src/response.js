@@ -1,0 +1,77 @@
+const decoder = new TextDecoder();
+
+/** A response whose body has been received. It only creates a stream on demand, because streams are slow to create. */
+class BufferedResponse {
+  #original;
+  #bytes;
+  #isUsed = false;
+  /** @type {Response | undefined} */
+  #copy;
+
+  /** @param {Response} original @param {ArrayBuffer} bytes */
+  constructor(original, bytes) {
+    this.#original = original;
+    this.#bytes = bytes;
+  }
+
+  static {
+    Object.setPrototypeOf(this.prototype, Response.prototype);
+    for (const name of /** @type {const} */ (["headers", "ok", "redirected", "status", "statusText", "type", "url"])) {
+      Object.defineProperty(this.prototype, name, {
+        /** @this {BufferedResponse} */
+        get() {
+          return this.#original[name];
+        },
+      });
+    }
+  }
+
+  get body() {
+    return this.#native().body;
+  }
+
+  get bodyUsed() {
+    return this.#copy?.bodyUsed ?? this.#isUsed;
+  }
+
+  async arrayBuffer() {
+    if (this.#copy || this.#isUsed) return this.#native().arrayBuffer();
+    this.#isUsed = true;
+    return this.#bytes;
+  }
+
+  async bytes() {
+    return new Uint8Array(await this.arrayBuffer());
+  }
+
+  async text() {
+    return decoder.decode(await this.arrayBuffer());
+  }
+
+  async json() {
+    return JSON.parse(await this.text());
+  }
+
+  blob() {
+    return this.#native().blob();
+  }
+
+  formData() {
+    return this.#native().formData();
+  }
+
+  clone() {
+    if (this.bodyUsed) throw new TypeError("the body has already been read");
+    return buffered(this.#original, this.#bytes.slice(0));
+  }
+
+  #native() {
+    if (this.#isUsed) return this.#original;
+    return (this.#copy ??= new Response(this.#bytes, { headers: this.#original.headers }));
+  }
+}
+
+/** @param {Response} response @param {ArrayBuffer} bytes @returns {Response} */
+export function buffered(response, bytes) {
+  return /** @type {Response & BufferedResponse} */ (new BufferedResponse(response, bytes));
+}

@@ -1,0 +1,39 @@
+/** Decides what the result of an attempt means under a contract. No I/O. */
+/** @import { Contract, ErrorRow } from "./api.js" */
+/** @import { Outcome } from "./attempt.js" */
+import { FINAL_ACTIONS, REFRESH_ACTION, RETRY_ACTIONS } from "./settings.js";
+import { between, retryAfterMs } from "./timing.js";
+
+/** An exact status takes precedence over a range. @param {Contract} contract @param {Outcome} outcome */
+export function errorRow({ errors }, { status }) {
+  if (status < 400) return undefined;
+  return errors.find((row) => row.status === String(status)) ?? errors.find((row) => covers(row.status, status));
+}
+
+/** @param {string} pattern such as 502/503, 500-504 or 5xx @param {number} status */
+function covers(pattern, status) {
+  const [low, high] = pattern.split("-");
+  if (high) return Number(low) <= status && status <= Number(high);
+  return pattern.split("/").includes(String(status)) || pattern === `${Math.floor(status / 100)}xx`;
+}
+
+/** Whether the circuit breaker counts a failure. @param {Outcome} outcome @param {ErrorRow | undefined} row */
+export function isFailure({ response, status }, row) {
+  return !response || status >= 500 || row?.action === "fail_fast";
+}
+
+/** @param {Contract} contract @param {Outcome} outcome @param {ErrorRow | undefined} row */
+export function isRetryable({ retry }, { response, status }, row) {
+  if (!response) return retry.onNetworkErrors;
+  const action = row?.action ?? "";
+  if (FINAL_ACTIONS.includes(action) || action === REFRESH_ACTION) return false;
+  return retry.onStatuses.includes(status) || RETRY_ACTIONS.includes(action);
+}
+
+/** @param {Contract} contract @param {Outcome} outcome @param {number} retries how many were made */
+export function delayMs({ retry }, { response }, retries) {
+  const requestedMs = response && retryAfterMs(response);
+  if (requestedMs !== undefined) return requestedMs * between(1, 1.1);
+  const maxMs = retry.delaysMs[Math.min(retries, retry.delaysMs.length - 1)];
+  return retry.jitter === "none" ? maxMs : between(retry.jitter === "equal" ? maxMs / 2 : 0, maxMs);
+}

@@ -1,0 +1,55 @@
+/** Runs a task at the earliest time it was requested for, and never twice at once. */
+export class Schedule {
+  #task;
+  #clock;
+  #dueAt = Infinity;
+  #notBefore = -Infinity;
+  #isStopped = false;
+  #running = Promise.resolve();
+  /** @type {NodeJS.Timeout | undefined} */
+  #timer;
+
+  /** @param {() => Promise<void>} task must not reject @param {() => number} clock */
+  constructor(task, clock) {
+    this.#task = task;
+    this.#clock = clock;
+  }
+
+  /** @param {number} ms */
+  runWithin(ms) {
+    this.#dueAt = Math.min(this.#dueAt, this.#clock() + ms);
+    this.#setTimer();
+  }
+
+  /** Prevents runs for this long, replacing an earlier pause. @param {number} ms */
+  pause(ms) {
+    this.#notBefore = this.#clock() + ms;
+    this.#setTimer();
+  }
+
+  runIfDue() {
+    return (this.#running = this.#running.then(async () => {
+      if (!this.#isStopped && this.#remainingMs() <= 0) {
+        this.#dueAt = Infinity;
+        await this.#task();
+      }
+      this.#setTimer();
+    }));
+  }
+
+  stop() {
+    this.#isStopped = true;
+    clearTimeout(this.#timer);
+    return this.#running;
+  }
+
+  #remainingMs() {
+    return Math.max(this.#dueAt, this.#notBefore) - this.#clock();
+  }
+
+  #setTimer() {
+    clearTimeout(this.#timer);
+    if (this.#isStopped || this.#dueAt === Infinity) return;
+    this.#timer = setTimeout(() => this.runIfDue(), Math.max(0, this.#remainingMs()));
+  }
+}

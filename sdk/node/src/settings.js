@@ -1,0 +1,140 @@
+/** Parses settings and checks their ranges. Unknown fields are ignored, so that later registries can add some. */
+/** @import * as api from "./api.js" */
+import { createHash } from "node:crypto";
+import { Fields } from "./fields.js";
+
+const DAY_MS = 86_400_000;
+const ENDPOINT = /^https?:\/\/[\w.~\-[\]:@]+(?:[/?#][^\s<>"`\\^{}|]*)?$/;
+const HEADER = /^[!#$%&'*+\-.^`|~\w]{1,100}$/;
+const PERCENT = /^\d{1,3}(?:\.\d{1,6})?$/;
+const DURATION = /^P(?:(\d{1,5})W)?(?:(\d{1,5})D)?(?:T(?:(\d{1,5})H)?(?:(\d{1,6})M)?(?:(\d{1,8})S)?)?$/;
+const DURATION_UNITS_MS = [7 * DAY_MS, DAY_MS, 3_600_000, 60_000, 1_000];
+const LIMIT_ACTIONS = ["reject_with_retry_after", "reject_immediately", "reject_and_contact_support", "wait"];
+const LIMITS = /** @type {const} */ ([
+  ["requests_per_minute", 60, 10_000_000, "requests_per_minute_action", "reject_with_retry_after"],
+  ["burst_per_second", 1, 1_000_000, "burst_action", "reject_immediately"],
+  ["daily_quota", 86_400, 10_000_000_000, "daily_action", "reject_and_contact_support"],
+]);
+export const FINAL_ACTIONS = ["fix_request", "alert_and_stop", "check_resource", "skip_as_duplicate", "escalate"];
+export const RETRY_ACTIONS = ["back_off_retry_after", "retry_with_backoff"];
+export const REFRESH_ACTION = "refresh_credentials_and_retry_once";
+const ERROR_ACTIONS = [...FINAL_ACTIONS, ...RETRY_ACTIONS, REFRESH_ACTION, "fail_fast"];
+
+/**
+ * Returns the settings of a release for one instance: those of its rollout, if the rollout names the instance.
+ * @param {unknown} document @param {string} instance @returns {api.Settings}
+ */
+export function parseRelease(document, instance) {
+  const release = new Fields(document);
+  const rollout = release.object("rollout");
+  const digest = createHash("sha256").update(instance).digest("hex").slice(0, 16);
+  const version = rollout.list("instances", (items, index) => items.text(index)).includes(digest) ? rollout : release;
+  return {
+    integration: release.text("integration") || release.missing("integration"),
+    environment: release.text("environment") || release.missing("environment"),
+    release: release.integer("release", 1, Number.MAX_SAFE_INTEGER) ?? release.missing("release"),
+    epoch: release.integer("epoch", 1, Number.MAX_SAFE_INTEGER) ?? release.missing("epoch"),
+    revision: version.text("revision") || version.missing("revision"),
+    contentHash: version.text("content_hash") || version.missing("content_hash"),
+    ...content(version),
+  };
+}
+
+/** @param {string} integration @param {unknown} document @returns {api.Settings} */
+export function parseDefaults(integration, document) {
+  const unreleased = { environment: "", release: 0, epoch: 0, revision: "", contentHash: "" };
+  return { integration, ...unreleased, ...content(new Fields(document)) };
+}
+
+/** @param {Fields} fields */
+function content(fields) {
+  return {
+    contracts: fields.map("contracts", contract),
+    topics: fields.map("topics", topic),
+    tracing: tracing(fields.object("tracing")),
+  };
+}
+
+/** @param {Fields} fields @param {string} name @returns {api.Contract} */
+function contract(fields, name) {
+  const timeouts = fields.object("timeouts");
+  return {
+    name,
+    endpoint: fields.text("endpoint", ENDPOINT),
+    idempotent: fields.boolean("idempotent"),
+    idempotencyHeader: fields.text("idempotency_header", HEADER)?.toLowerCase(),
+    retry: retry(fields.object("retry")),
+    breaker: fields.has("circuit_breaker") ? breaker(fields.object("circuit_breaker")) : undefined,
+    limits: limits(fields.object("rate_limit")),
+    timeouts: {
+      connectMs: timeouts.integer("connect_ms", 1, 600_000) ?? 1_000,
+      readMs: timeouts.integer("read_ms", 1, DAY_MS) ?? 5_000,
+      totalMs: timeouts.integer("total_ms", 1, DAY_MS) ?? 60_000,
+    },
+    errors: fields.list("errors", (rows, index) => errorRow(rows.object(index))),
+  };
+}
+
+/** @param {Fields} fields @returns {api.Retry} */
+function retry(fields) {
+  const delaysMs = fields.list("delays_ms", (items, index) => items.integer(index, 0, DAY_MS));
+  return {
+    maxRetries: fields.integer("max_retries", 0, 10) ?? 0,
+    delaysMs: delaysMs.length ? delaysMs : [200, 400, 800, 1_600, 3_200],
+    jitter: fields.choice("jitter", ["full", "equal", "none"]) ?? "full",
+    onStatuses: fields.list("retry_on_statuses", (items, index) => items.integer(index, 100, 599)),
+    onNetworkErrors: fields.boolean("retry_on_network_errors") ?? false,
+    attemptTimeoutMs: fields.integer("attempt_timeout_ms", 1, DAY_MS),
+  };
+}
+
+/** @param {Fields} fields @returns {api.Breaker} */
+function breaker(fields) {
+  return {
+    failurePercent: fields.integer("failure_percent", 1, 100) ?? 50,
+    windowSeconds: fields.integer("window_seconds", 1, 3_600) ?? 30,
+    minimumCalls: fields.integer("minimum_calls", 1, 1_000_000) ?? 20,
+    openSeconds: fields.integer("open_seconds", 1, 86_400) ?? 30,
+    halfOpenCalls: fields.integer("half_open_calls", 1, 1_000) ?? 1,
+    forced: fields.choice("forced", ["open", "closed"]),
+  };
+}
+
+/** @param {Fields} fields @returns {api.Limit[]} */
+function limits(fields) {
+  return LIMITS.flatMap(([name, seconds, max, actionField, defaultAction]) => {
+    const calls = fields.integer(name, 1, max);
+    const action = fields.choice(actionField, LIMIT_ACTIONS) ?? defaultAction;
+    return calls ? [{ name, calls, seconds, action }] : [];
+  });
+}
+
+/** @param {Fields} row @returns {api.ErrorRow} */
+function errorRow(row) {
+  return { status: row.text("status") ?? "", code: row.text("code"), action: row.choice("action", ERROR_ACTIONS) };
+}
+
+/** @param {Fields} fields @param {string} name @returns {api.Topic} */
+function topic(fields, name) {
+  const window = fields.text("deduplication_window", DURATION)?.match(DURATION)?.slice(1);
+  return {
+    name,
+    broker: fields.text("broker"),
+    key: fields.text("key"),
+    deadLetter: fields.text("dead_letter"),
+    ordering: fields.text("ordering"),
+    deduplicationWindowMs: window?.reduce((sum, count, unit) => sum + Number(count ?? 0) * DURATION_UNITS_MS[unit], 0),
+  };
+}
+
+/** @param {Fields} fields */
+function tracing(fields) {
+  const samplingPercent = Number(fields.text("sampling_percent", PERCENT) ?? 100);
+  if (samplingPercent > 100) fields.reject("sampling_percent", "is more than 100");
+  const headers = fields.list("headers", (items, index) => items.text(index)?.toLowerCase());
+  return {
+    requestId: !headers.length || headers.includes("x-request-id"),
+    traceparent: !headers.length || headers.includes("traceparent"),
+    samplingPercent,
+  };
+}

@@ -1,0 +1,37 @@
+/** Random delays, backoff and Retry-After. */
+import { setTimeout } from "node:timers/promises";
+
+export const MAX_RETRY_AFTER_MS = 3_600_000;
+
+/** @param {number} low @param {number} high */
+export function between(low, high) {
+  return low + Math.random() * (high - low);
+}
+
+/** Waits, and rejects with the signal's reason as fetch does. @param {number} ms @param {AbortSignal | null} [signal] */
+export async function sleep(ms, signal) {
+  // Timers can fire up to a millisecond early.
+  await setTimeout(Math.ceil(ms) + 1, undefined, { signal: signal ?? undefined }).catch(() => signal?.throwIfAborted());
+}
+
+/** @param {Response} response */
+export function retryAfterMs(response) {
+  const text = response.headers.get("retry-after") ?? "";
+  if (/^\d{1,10}$/.test(text)) return Number(text) * 1_000;
+  const date = /^[A-Z][a-z]{2}/.test(text) ? Date.parse(text) : NaN;
+  return Number.isNaN(date) ? undefined : Math.max(0, date - Date.now());
+}
+
+/** Delays after consecutive failures, with full jitter. The maximum grows from 2 to 8, 32 and 60 seconds. */
+export class Backoff {
+  #ceilingMs = 0;
+
+  next(requestedMs = 0) {
+    this.#ceilingMs = Math.min(60_000, this.#ceilingMs * 4 || 2_000);
+    return Math.max(1_000, between(0, this.#ceilingMs), Math.min(requestedMs, MAX_RETRY_AFTER_MS) * between(1, 1.1));
+  }
+
+  reset() {
+    this.#ceilingMs = 0;
+  }
+}

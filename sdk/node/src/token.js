@@ -1,0 +1,47 @@
+/** @import { TokenSource } from "./api.js" */
+import { readFileSync } from "node:fs";
+import { readFile } from "node:fs/promises";
+
+/** A bearer token from text, a file or a function. It never appears in a message. */
+export class Token {
+  #source;
+  #value = "";
+  /** @type {Promise<string> | undefined} */
+  #fetching;
+
+  /** @param {TokenSource} source */
+  constructor(source) {
+    this.#source = source;
+    if (typeof source === "function") return;
+    this.#value = clean(source && typeof source === "object" ? readFileSync(source.file, "utf8") : source);
+  }
+
+  async value() {
+    if (typeof this.#source === "object") {
+      // The file may be missing or empty while it is replaced.
+      this.#value = await readFile(this.#source.file, "utf8").then(clean).catch(() => this.#value);
+    }
+    return this.#value || this.#fetch();
+  }
+
+  /** Returns the token to use instead of a refused one, which may be the same. @param {string} refused */
+  async renew(refused) {
+    const current = await this.value();
+    return current === refused ? this.#fetch() : current;
+  }
+
+  #fetch() {
+    if (typeof this.#source !== "function") return this.#value;
+    return (this.#fetching ??= Promise.resolve()
+      .then(this.#source)
+      .then((token) => (this.#value = clean(token)))
+      .finally(() => (this.#fetching = undefined)));
+  }
+}
+
+/** @param {unknown} token */
+function clean(token) {
+  if (typeof token !== "string" || !token.trim()) throw new TypeError("the token is empty");
+  if (!/^[!-~]+$/.test(token.trim())) throw new TypeError("the token contains a space or an invalid character");
+  return token.trim();
+}

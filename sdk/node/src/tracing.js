@@ -1,0 +1,36 @@
+/** The headers X-Request-ID, traceparent and tracestate. */
+/** @import { Settings, TraceContext } from "./api.js" */
+import { AsyncLocalStorage } from "node:async_hooks";
+import { randomBytes, randomUUID } from "node:crypto";
+
+// W3C Trace Context. Versions after 00 may add fields at the end.
+const TRACEPARENT = /^(?!ff|00.{54})[0-9a-f]{2}-(?!0{32})([0-9a-f]{32})-(?!0{16})[0-9a-f]{16}-([0-9a-f]{2})(?:-.*)?$/;
+const PRINTABLE = /^[ -~]+$/;
+
+/** @type {AsyncLocalStorage<TraceContext>} */
+const incoming = new AsyncLocalStorage();
+let randomDigits = "";
+
+/** @template T @param {TraceContext} context @param {() => T} work */
+export function withTracing(context, work) {
+  return incoming.run(context, work);
+}
+
+/** Adds the headers that the caller hasn't set. @param {Record<string, string>} headers @param {Settings["tracing"]} settings */
+export function addTracingHeaders(headers, settings) {
+  const { requestId, traceparent, tracestate } = incoming.getStore() ?? {};
+  if (settings.requestId) headers["x-request-id"] ??= requestId && PRINTABLE.test(requestId) ? requestId : randomUUID();
+  if (!settings.traceparent || headers.traceparent) return;
+  const parent = traceparent?.trim().match(TRACEPARENT);
+  const sampled = parent ? parseInt(parent[2], 16) & 1 : Number(Math.random() * 100 < settings.samplingPercent);
+  headers.traceparent = `00-${parent?.[1] ?? randomHex(32)}-${randomHex(16)}-0${sampled}`;
+  if (parent && tracestate && PRINTABLE.test(tracestate)) headers.tracestate ??= tracestate;
+}
+
+/** @param {number} length */
+function randomHex(length) {
+  if (randomDigits.length < length) randomDigits = randomBytes(3_072).toString("hex");
+  const digits = randomDigits.slice(0, length);
+  randomDigits = randomDigits.slice(length);
+  return digits;
+}

@@ -1,0 +1,63 @@
+/** Decides whether a release can be used: its signature, its values and its age. */
+/** @import { Settings } from "./api.js" */
+import { createHash, createPublicKey, verify } from "node:crypto";
+import { describe } from "./errors.js";
+import { parseRelease } from "./settings.js";
+
+/** @typedef {{ body: Buffer, keyId: string, signature: string, origin: string }} SignedRelease */
+/** @typedef {{ settings: Settings, etag: string, origin: string }} VerifiedRelease */
+
+export class RefusedRelease extends Error {
+  /** @param {string} reason @param {number | undefined} release */
+  constructor(reason, release) {
+    super(reason);
+    this.release = release;
+  }
+}
+
+/**
+ * @param {SignedRelease} signed
+ * @param {{ key: string | undefined, integration: string, instance: string }} expected
+ * @returns {VerifiedRelease}
+ */
+export function verifyRelease(signed, { key, integration, instance }) {
+  try {
+    requireSignature(signed, key);
+    const settings = parseRelease(JSON.parse(signed.body.toString()), instance);
+    if (settings.integration !== integration) throw new Error(`these are the settings of ${settings.integration}`);
+    // Proxies change or remove the ETag, so it is computed as the registry does.
+    const etag = `"${settings.release}-${createHash("sha256").update(signed.body).digest("hex")}"`;
+    return { settings, etag, origin: signed.origin };
+  } catch (error) {
+    throw new RefusedRelease(describe(error), claimedNumber(signed.body));
+  }
+}
+
+/**
+ * Refuses an older release. A restored registry starts a higher epoch, in which lower numbers are newer.
+ * @param {VerifiedRelease} next @param {VerifiedRelease} current
+ * @param {boolean} isConfirmed whether the registry served the current release; a file may be of another environment
+ */
+export function requireSuccessor(next, current, isConfirmed) {
+  const [{ release, epoch, environment }, before] = [next.settings, current.settings];
+  if (next.origin !== current.origin || next.etag === current.etag) return;
+  if (environment !== before.environment) {
+    if (isConfirmed) throw new RefusedRelease(`these are the settings of ${environment}`, release);
+  } else if ((epoch - before.epoch || release - before.release) <= 0) {
+    throw new RefusedRelease(`release ${release} of epoch ${epoch} is not newer than the one in use`, release);
+  }
+}
+
+/** @param {SignedRelease} signed @param {string | undefined} key */
+function requireSignature({ body, keyId, signature }, key) {
+  if (!keyId || !signature) throw new Error("the response is not signed");
+  if (!key) throw new Error(`the signing key ${keyId.slice(0, 40)} is not trusted`);
+  const x = Buffer.from(key, "hex").toString("base64url");
+  const publicKey = createPublicKey({ key: { kty: "OKP", crv: "Ed25519", x }, format: "jwk" });
+  if (!verify(null, body, publicKey, Buffer.from(signature, "base64"))) throw new Error("the signature is invalid");
+}
+
+/** @param {Buffer} body */
+function claimedNumber(body) {
+  return Number(/"release":(\d{1,15})[,}]/.exec(body.toString())?.[1]) || undefined;
+}

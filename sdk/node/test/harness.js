@@ -1,0 +1,112 @@
+/** Connects the SDK to the line protocol of sdk/contract. */
+import { readFileSync } from "node:fs";
+import { createInterface } from "node:readline";
+import pg from "pg";
+import { Agent, ProxyAgent } from "undici";
+import { ProcessedEvents, Registry, VERSION, withTracing } from "../src/index.js";
+
+const DATABASE_URL = process.env.CONTRACT_DATABASE_URL;
+const CAN = ["public_keys", "credentials", "context", "clock", "parallel", "proxy", "tls", "files", "listeners", "problems", "resolved", "rollouts"];
+const ERRORS = {
+  CircuitOpenError: "circuit_open",
+  LimitReachedError: "limit_reached",
+  TimeoutError: "timeout",
+  NoSettingsError: "no_settings",
+  TypeError: "network",
+};
+
+function dispatcher(proxy, tls) {
+  if (proxy) return new ProxyAgent(proxy);
+  if (!tls) return undefined;
+  const [cert, key] = [readFileSync(tls.certificate), readFileSync(tls.key)];
+  return new Agent({ connect: { ca: cert, cert, key } });
+}
+
+class Slot {
+  skippedMs = 0;
+
+  async start(command) {
+    await this.stop();
+    const options = {
+      url: command.url,
+      token: command.token_file ? { file: command.token_file } : command.token,
+      cacheDir: command.cache_dir,
+      bootstrapDir: command.bootstrap_dir,
+      instance: command.instance,
+      publicKeys: command.public_keys,
+      dispatcher: dispatcher(command.registry_proxy, command.tls),
+      logger: { warn() {} },
+    };
+    try {
+      this.registry = new Registry(options, command.clock ? () => this.skippedMs : undefined);
+    } catch (error) {
+      return { invalid: error.message };
+    }
+    this.integration = await this.registry.integration(command.integration, { waitMs: (command.wait_s ?? 3) * 1_000 });
+    this.changes = [];
+    this.integration.onChange(() => Promise.reject(new Error("a listener that fails")));
+    this.integration.onChange((previous, current) => this.changes.push([previous?.release, current.release]));
+    this.fetch = this.integration.http("payments-api", {
+      credentials: command.credentials && (() => command.credentials.shift()),
+      dispatcher: dispatcher(command.provider_proxy, command.tls),
+    });
+  }
+
+  async stop() {
+    await this.registry?.close();
+    await this.pool?.end();
+    this.registry = this.pool = undefined;
+  }
+
+  async skip({ seconds }) {
+    this.skippedMs += seconds * 1_000;
+    await this.registry.pollIfDue();
+  }
+
+  async call({ method, path, headers, context = {} }) {
+    try {
+      const incoming = { ...context, requestId: context.request_id };
+      const response = await withTracing(incoming, () => this.fetch(path, { method, headers }));
+      return { status: response.status, body: await response.text() };
+    } catch (error) {
+      if (!ERRORS[error.name]) throw error;
+      return { error: ERRORS[error.name], message: error.message };
+    }
+  }
+
+  state() {
+    const { integration, changes } = this;
+    const release = integration.hasSettings ? integration.settings.release : null;
+    return { release, changes, breakers: { "payments-api": integration.breakerState("payments-api") } };
+  }
+
+  resolved({ attempt }) {
+    this.integration.resolved(attempt);
+  }
+
+  async process(command) {
+    this.pool ??= new pg.Pool({ connectionString: DATABASE_URL, max: 1 });
+    const events = new ProcessedEvents(this.pool, { table: "pg_temp.processed_events" });
+    await this.pool.query(events.schema);
+    const effect = async (client) => {
+      if (command.fail) throw new Error("asked to fail");
+      if (command.roll_back) await client.query("ROLLBACK");
+    };
+    if (command.window_s !== undefined) await events.forget(command.window_s * 1_000);
+    return { result: await events.processOnce(command.event_id, command.group, effect).catch(() => "failed") };
+  }
+}
+
+const slots = [];
+console.log(JSON.stringify({ sdk: `Node ${VERSION}`, can: DATABASE_URL ? [...CAN, "events", "forget"] : CAN }));
+createInterface({ input: process.stdin })
+  .on("line", async (line) => {
+    const { slot, ...command } = JSON.parse(line);
+    try {
+      slots[slot] ??= new Slot();
+      console.log(JSON.stringify({ slot, ok: (await slots[slot][command.do](command)) ?? {} }));
+    } catch (error) {
+      console.log(JSON.stringify({ slot, failed: error.stack }));
+    }
+  })
+  .on("close", () => process.exit());

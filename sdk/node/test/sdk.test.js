@@ -1,0 +1,101 @@
+/** What is particular to fetch. The behaviour that all SDKs share is tested by sdk/contract. */
+import assert from "node:assert/strict";
+import { getEventListeners, once } from "node:events";
+import { readFileSync } from "node:fs";
+import { createServer } from "node:http";
+import { Readable } from "node:stream";
+import { text } from "node:stream/consumers";
+import { test } from "node:test";
+import { inspect } from "node:util";
+import { CircuitBreaker } from "../src/breaker.js";
+import { OfflineRegistry, VERSION } from "../src/index.js";
+
+async function setUp(t, respond, { contract, ...options } = {}) {
+  const seen = [];
+  const server = createServer(async (request, response) => {
+    seen.push({ headers: request.headers, body: await text(request) });
+    respond(response, seen.length, request);
+  }).listen(0, "127.0.0.1");
+  await once(server, "listening");
+  t.after(() => server.close().closeAllConnections());
+  const endpoint = `http://127.0.0.1:${server.address().port}`;
+  const retry = { max_retries: 1, delays_ms: [0], retry_on_statuses: [500], retry_on_network_errors: true };
+  const registry = new OfflineRegistry({ orders: { contracts: { api: { endpoint, retry, ...contract } } } });
+  const integration = await registry.integration("orders");
+  return { call: integration.http("api", options), integration, endpoint, seen };
+}
+
+test("a response can be read in every way, once", async (t) => {
+  const { call, endpoint } = await setUp(t, (response) => response.setHeader("content-type", "a/b").end('{"é":1}'));
+  const response = await call("x");
+  assert.ok(response instanceof Response && response.ok);
+  assert.equal(response.url, `${endpoint}/x`);
+  assert.match(inspect(response.clone()), /status: 200/);
+  assert.equal(await text(response.clone().body), '{"é":1}');
+  assert.equal((await response.clone().blob()).type, "a/b");
+  assert.deepEqual(await response.json(), { é: 1 });
+  assert.ok(response.bodyUsed);
+  await assert.rejects(response.text(), TypeError);
+});
+
+test("the body of a Request or a stream is sent again in a retry", async (t) => {
+  const { call, endpoint, seen } = await setUp(t, (response, count) => response.writeHead(count % 2 ? 500 : 200).end());
+  await call(new Request(endpoint, { method: "PUT", body: "one", headers: { "X-Own": "1" } }));
+  const response = await call("", { method: "PUT", body: Readable.from([Buffer.from("two")]) });
+  assert.deepEqual(seen.map((each) => each.body), ["one", "one", "two", "two"]);
+  assert.equal(seen[1].headers["x-own"], "1");
+  assert.equal(response.verdict.attempts, 2);
+});
+
+test("an abort or an invalid request is neither retried nor a failure", async (t) => {
+  const controller = new AbortController();
+  const { call, integration } = await setUp(t, () => controller.abort(new Error("enough")));
+  await assert.rejects(call("", { signal: controller.signal }), /enough/);
+  await assert.rejects(call("", { body: "not allowed with GET" }), TypeError);
+  assert.deepEqual(integration.counters("api"), { calls: 2, failures: 0, retries: 0, rejected: 0, timeouts: 0 });
+  assert.deepEqual(getEventListeners(controller.signal, "abort"), []);
+});
+
+test("a streamed body ends with the total time", async (t) => {
+  const contract = { timeouts: { total_ms: 1_500 } };
+  const { call } = await setUp(t, (response) => response.write("first"), { contract });
+  const reader = (await call("", { stream: true })).body.getReader();
+  assert.equal(Buffer.from((await reader.read()).value).toString(), "first");
+  await assert.rejects(reader.read(), { name: "TimeoutError" });
+});
+
+test("calls that are refused together share one new token", async (t) => {
+  let tokens = 0;
+  const respond = (response, _, { headers }) => response.writeHead(headers.authorization === "Bearer 2" ? 200 : 401).end();
+  const contract = { errors: [{ status: "4xx", action: "refresh_credentials_and_retry_once" }] };
+  const { call } = await setUp(t, respond, { contract, credentials: async () => String(++tokens) });
+  const responses = await Promise.all([call(""), call(""), call("")]);
+  assert.deepEqual([tokens, ...responses.map((each) => each.status)], [2, 200, 200, 200]);
+});
+
+test("the breaker forgets old failures, and takes back the permit of a cancelled trial", () => {
+  const breaker = new CircuitBreaker(() => {});
+  breaker.configure({ failurePercent: 50, windowSeconds: 1, minimumCalls: 2, openSeconds: 1, halfOpenCalls: 1 }, 0);
+  const states = [0, 2_000, 2_500].map((now) => {
+    breaker.record(breaker.admit(now), true, now);
+    return breaker.state(now);
+  });
+  assert.deepEqual(states, ["closed", "closed", "open"]);
+  const trial = breaker.admit(3_500);
+  assert.equal(breaker.admit(3_500), undefined);
+  breaker.record(trial, undefined, 3_500);
+  assert.ok(breaker.admit(3_500));
+});
+
+test("a topic has its deduplication window", async () => {
+  const registry = new OfflineRegistry({ orders: { topics: { events: { deduplication_window: "P1WT1S" } } } });
+  const integration = await registry.integration("orders");
+  assert.equal(integration.topic("events").deduplicationWindowMs, 604_801_000);
+  assert.throws(() => integration.topic("other"), /it has: events/);
+});
+
+test("the version is that of the package, also when it is installed from git", () => {
+  for (const file of ["../package.json", "../../../package.json"]) {
+    assert.equal(JSON.parse(readFileSync(new URL(file, import.meta.url))).version, VERSION);
+  }
+});

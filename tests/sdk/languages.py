@@ -1,0 +1,40 @@
+"""What the tests of the SDKs for Java and Node.js share."""
+
+import os
+import re
+import subprocess
+from pathlib import Path
+
+from sdk_contract.__main__ import run
+from sdk_contract.cases import Case
+
+from server.places import PROJECT
+from tests.programs import installed
+
+
+def require_java() -> None:
+    installed("javac", package="default-jdk-headless", required_by="REQUIRE_JAVA")
+    installed("mvn", package="maven", required_by="REQUIRE_JAVA")
+
+
+def require_node() -> None:
+    installed("npm", package="npm", required_by="REQUIRE_NODE")
+
+
+def problems(harness: list[str], cases: list[Case]) -> list[tuple[str, str]]:
+    """Return the cases that fail or are skipped."""
+    results = run(harness, cases, {}, jobs=6)
+    return [(each.case.name, each.problem or each.skipped) for each in results if each.problem or each.skipped]
+
+
+def examples(sdk: str, language: str) -> list[str]:
+    page = (PROJECT / "sdk" / sdk / "README.md").read_text(encoding="utf-8")
+    found = re.findall(rf"```{language}\n(.*?)```", page, re.DOTALL)
+    assert len(found[0].splitlines()) <= 10
+    return found
+
+
+def output(command: list[str], folder: Path, **variables: str) -> str:
+    done = subprocess.run(command, cwd=folder, env=os.environ | variables, capture_output=True, text=True, timeout=180)
+    assert done.returncode == 0, done.stdout + done.stderr
+    return done.stdout

@@ -1,0 +1,48 @@
+"""The SDK for Node.js passes the contract suite, and works as its page says."""
+
+from pathlib import Path
+
+import pytest
+from sdk_contract.cases import CASES
+from sdk_contract.provider import Provider
+from sdk_contract.registry import TOKEN, Registry
+
+from server.places import PROJECT
+from tests.database import owner_url
+from tests.sdk.languages import examples, output, problems, require_node
+
+pytestmark = pytest.mark.long
+SDK = PROJECT / "sdk" / "node"
+QUIETLY = ["--no-audit", "--no-fund", "--ignore-scripts"]
+
+
+@pytest.fixture(scope="module", autouse=True)
+def _tools() -> None:
+    require_node()
+    modules = SDK / "node_modules"
+    if not modules.exists() or modules.stat().st_mtime < (SDK / "package-lock.json").stat().st_mtime:
+        output(["npm", "ci", *QUIETLY], SDK)
+
+
+def test_it_passes_every_case(db: None, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setenv("CONTRACT_DATABASE_URL", owner_url())
+    assert problems(["node", str(SDK / "test" / "harness.js")], CASES) == []
+
+
+def test_its_types_and_its_own_tests_pass() -> None:
+    assert "fail 0" in output(["npm", "test"], SDK)
+
+
+@pytest.mark.parametrize("source", [str(SDK), f"git+{PROJECT.as_uri()}"], ids=["folder", "git"])
+def test_the_first_example_runs_with_the_installed_package(source: str, tmp_path: Path) -> None:
+    if source.startswith("git+") and not (PROJECT / ".git").exists():
+        pytest.skip("this is not a git checkout")
+    (tmp_path / "package.json").write_text("{}")
+    output(["npm", "install", "--install-links", "--offline", *QUIETLY, source], tmp_path)
+    (tmp_path / "example.mjs").write_text(examples("node", "js")[0])
+    with Registry() as registry, Provider() as provider:
+        registry.publish(1, endpoint=provider.url)
+        provider.will(500, 201)
+        said = output(["node", "example.mjs"], tmp_path, REGISTRY_URL=registry.url, REGISTRY_TOKEN=TOKEN)
+    assert said == '201 {"ok": true}\n'
+    assert [(each.path, each.body) for each in provider.seen] == [("/payments", b'{"orderId": "ord_1"}')] * 2
