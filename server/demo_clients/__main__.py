@@ -2,6 +2,7 @@
 
 import argparse
 import contextlib
+import itertools
 import json
 import os
 import queue
@@ -15,6 +16,7 @@ import time
 from collections.abc import Callable, Iterator
 from pathlib import Path
 
+from server.demo_clients import runtimes
 from server.environment import env
 from server.places import PROJECT
 from server.processes import dying_with_parent
@@ -45,6 +47,13 @@ def arguments() -> argparse.Namespace:
         "--loyalty-port", type=int, default=8084, help="where the loyalty service has its page (%(default)s)"
     )
     parser.add_argument("--count", type=int, default=3, help="how many consumers (%(default)s)")
+    parser.add_argument(
+        "--languages",
+        nargs="+",
+        choices=list(runtimes.PROGRAMS),
+        default=list(runtimes.PROGRAMS),
+        help="the consumers' languages, in turns (all that are installed)",
+    )
     return parser.parse_args()
 
 
@@ -140,7 +149,20 @@ def alerts_of(given: argparse.Namespace, folder: Path, said: Said) -> Iterator[N
         yield
 
 
+def consumer_commands(languages: list[str]) -> dict[str, list[str]]:
+    commands = {}
+    for language in languages:
+        try:
+            commands[language] = runtimes.consumer_command(language)
+        except runtimes.Unavailable as problem:
+            print(f"No consumer in {language.capitalize()}: {problem}", flush=True)
+    if not commands:
+        raise CannotStart("None of these languages can be used here.")
+    return commands
+
+
 def run(given: argparse.Namespace, token: str, loyalty: tuple[str, str] | None, kept: Path, said: Said) -> int:
+    consumers = itertools.cycle(consumer_commands(given.languages).items())
     processes: list[Process] = []
     session = secrets.token_hex(2)
     python = [sys.executable, "-m"]
@@ -151,16 +173,17 @@ def run(given: argparse.Namespace, token: str, loyalty: tuple[str, str] | None, 
             processes.append(start("provider", provider, environment, said))
             require_provider(processes[0], said, given.provider_port)
         for number in range(1, given.count + 1):
-            name = f"orders-{number}"
+            language, command = next(consumers)
+            name = f"orders-{number}-{language}"
             told = [given.url, f"{name}-{session}", given.integration, given.contract, str(kept / name)]
             told += [given.provider] if given.provider else []
-            processes.append(start(name, [*python, "server.demo_clients.consumer", *told], environment, said))
+            processes.append(start(name, [*command, *told], environment, said))
         if loyalty:
             streams, for_loyalty = loyalty
             reader = [*python, "server.demo_clients.loyalty", str(given.loyalty_port), streams, str(kept), given.url]
             processes.insert(0, start("loyalty", reader, environment | {"REGISTRY_TOKEN": for_loyalty}, said))
         introduce(given, has_loyalty=loyalty is not None)
-        return follow(processes, said)
+        return follow(processes[-given.count :], said)
     except KeyboardInterrupt:
         print("\nStopping.", flush=True)
         return 0
@@ -217,13 +240,13 @@ def introduce(given: argparse.Namespace, *, has_loyalty: bool) -> None:
     print(f"Change a setting and have it signed: {given.url}/integrations/{given.integration}/\n", flush=True)
 
 
-def follow(processes: list[Process], said: Said) -> int:
+def follow(consumers: list[Process], said: Said) -> int:
     while True:
         with contextlib.suppress(queue.Empty):
             name, what = said.get(timeout=0.2)
-            print(f"{time.strftime('%H:%M:%S')}  {name:<9} {what}", flush=True)
+            print(f"{time.strftime('%H:%M:%S')}  {name:<15} {what}", flush=True)
             continue
-        if all(each.poll() is not None for each in processes[-1:]):
+        if all(each.poll() is not None for each in consumers):
             print("The consumers have ended.", file=sys.stderr)
             return 1
 

@@ -35,9 +35,9 @@ def registry(port: int) -> Iterator[Registry]:
 
 
 def started(registry: Registry, port: int, *more: str) -> subprocess.Popen[str]:
-    told = ["--url", registry.url, "--token", TOKEN, "--provider-port", str(port), "--count", "2", *more]
+    told = ["--url", registry.url, "--token", TOKEN, "--provider-port", str(port), "--count", "2"]
     return subprocess.Popen(
-        [sys.executable, "-m", "server.demo_clients", *told],
+        [sys.executable, "-m", "server.demo_clients", *told, "--languages", "python", *more],
         cwd=PROJECT,
         env=os.environ | {"PYTHONUNBUFFERED": "1"},
         stdout=subprocess.PIPE,

@@ -1,0 +1,78 @@
+package integrationregistry;
+
+import java.io.IOException;
+import java.net.http.HttpResponse;
+import java.net.http.HttpResponse.BodyHandler;
+import java.net.http.HttpResponse.PushPromiseHandler;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.TimeUnit;
+
+/** Runs a call without holding a thread while it waits. Cancelling the result ends the call. */
+final class AsyncCall<T> {
+  private final CompletableFuture<HttpResponse<T>> result = new CompletableFuture<>();
+  private final Call<T> call;
+  private final BodyHandler<T> handler;
+  private final PushPromiseHandler<T> pushes;
+
+  AsyncCall(Call<T> call, BodyHandler<T> handler, PushPromiseHandler<T> pushes) {
+    this.call = call;
+    this.handler = handler;
+    this.pushes = pushes;
+  }
+
+  CompletableFuture<HttpResponse<T>> start() {
+    attempt();
+    return result;
+  }
+
+  private void attempt() {
+    if (result.isDone()) {
+      call.close();
+      return;
+    }
+    try {
+      if (!call.admit()) {
+        proceed();
+        return;
+      }
+      var sending = call.client.sendAsync(call.startAttempt(), call.bounded(handler), pushes);
+      result.whenComplete((response, error) -> sending.cancel(true));
+      sending.whenCompleteAsync(this::onResult, Threads.WORKERS);
+    } catch (IOException | RuntimeException e) {
+      fail(e);
+    }
+  }
+
+  private void onResult(HttpResponse<T> response, Throwable error) {
+    Throwable cause = error instanceof CompletionException ? error.getCause() : error;
+    try {
+      if (cause == null) {
+        call.onResponse(response);
+        proceed();
+      } else if (cause instanceof IOException failure && !result.isDone()) {
+        call.onError(failure);
+        proceed();
+      } else {
+        fail(cause);
+      }
+    } catch (IOException | RuntimeException e) {
+      fail(e);
+    }
+  }
+
+  private void proceed() throws IOException {
+    if (!call.isDone()) {
+      Threads.after(call.waitNanos(), TimeUnit.NANOSECONDS, this::attempt);
+      return;
+    }
+    HttpResponse<T> response = call.result();
+    call.close();
+    result.complete(response);
+  }
+
+  private void fail(Throwable error) {
+    call.close();
+    result.completeExceptionally(error);
+  }
+}

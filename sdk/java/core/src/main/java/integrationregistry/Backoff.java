@@ -1,0 +1,48 @@
+package integrationregistry;
+
+import java.net.http.HttpHeaders;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.ZonedDateTime;
+import java.time.format.DateTimeFormatter;
+import java.time.format.DateTimeParseException;
+import java.util.Optional;
+import java.util.concurrent.ThreadLocalRandom;
+
+/** Delays after consecutive failures, with full jitter. The maximum grows from 2 to 8, 32 and 60 seconds. */
+final class Backoff {
+  static final long MAX_REQUESTED_MS = 3_600_000;
+  private long ceilingMs;
+
+  long nextMs(long requestedMs) {
+    ceilingMs = ceilingMs == 0 ? 2_000 : Math.min(60_000, ceilingMs * 4);
+    return Math.max(Math.max(1_000, between(0, ceilingMs)), atLeast(Math.min(requestedMs, MAX_REQUESTED_MS)));
+  }
+
+  void reset() {
+    ceilingMs = 0;
+  }
+
+  static long between(long low, long high) {
+    return ThreadLocalRandom.current().nextLong(low, high + 1);
+  }
+
+  /** Adds up to a tenth, so that clients that were told the same delay don't return together. */
+  static long atLeast(long ms) {
+    return between(ms, ms + ms / 10);
+  }
+
+  static Optional<Long> retryAfterMs(HttpHeaders headers) {
+    return headers.firstValue("Retry-After").map(text -> {
+      if (text.matches("\\d{1,10}")) {
+        return Long.parseLong(text) * 1_000;
+      }
+      try {
+        Instant until = ZonedDateTime.parse(text, DateTimeFormatter.RFC_1123_DATE_TIME).toInstant();
+        return Math.max(0, Duration.between(Instant.now(), until).toMillis());
+      } catch (DateTimeParseException e) {
+        return null;
+      }
+    });
+  }
+}

@@ -1,0 +1,212 @@
+package integrationregistry;
+
+import integrationregistry.Contract.ErrorAction;
+import java.io.IOException;
+import java.net.ConnectException;
+import java.net.http.HttpClient;
+import java.net.http.HttpConnectTimeoutException;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.net.http.HttpResponse.BodyHandler;
+import java.net.http.HttpTimeoutException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** One call with all its attempts. It decides what happens next; the client sends and waits. */
+final class Call<T> implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(Call.class);
+  private static final Set<String> SAFE_METHODS = Set.of("GET", "HEAD", "OPTIONS", "TRACE");
+  private static final Set<ErrorAction> LOGGED_ACTIONS =
+      Set.of(ErrorAction.FIX_REQUEST, ErrorAction.ALERT_AND_STOP, ErrorAction.CHECK_RESOURCE, ErrorAction.ESCALATE);
+
+  final HttpClient client;
+  private final Contract contract;
+  private final Gate gate;
+  private final Token credentials;
+  private final HttpRequest.Builder request;
+  private final boolean isRepeatable;
+  private final long headersNanos;
+  private final long startedAt;
+  private final long deadline;
+
+  private LiveBreaker.Status permit;
+  private long attemptStartedAt;
+  private long attemptNanos;
+  private long waitNanos;
+  private int attempts;
+  private int retries;
+  private String bearer;
+  private boolean wasRefreshed;
+  private boolean isDone;
+  private HttpResponse<T> response;
+  private IOException error;
+
+  Call(HttpRequest original, Settings settings, Gate gate, Connections connections, Token credentials) {
+    this.gate = gate;
+    this.credentials = credentials;
+    contract = settings.contract(gate.contract);
+    client = connections.client(contract.timeouts().connect());
+    startedAt = System.nanoTime();
+    deadline = startedAt + contract.timeouts().total().toNanos();
+    Duration read = contract.timeouts().read();
+    headersNanos = original.timeout().filter(own -> own.compareTo(read) < 0).orElse(read).toNanos();
+    request = HttpRequest.newBuilder(original, (name, value) -> true);
+    Tracing.addHeaders(request, original.headers(), settings.tracing());
+    isRepeatable = makeRepeatable(original);
+  }
+
+  boolean isDone() {
+    return isDone;
+  }
+
+  /** Returns the time to wait before the next call of {@link #admit}. */
+  long waitNanos() {
+    return waitNanos;
+  }
+
+  /** Returns whether an attempt can start now. Throws if the first attempt is rejected. */
+  boolean admit() throws IOException {
+    if (credentials != null) {
+      bearer = credentials.value();
+      request.setHeader("Authorization", "Bearer " + bearer);
+    }
+    try {
+      Gate.Admission admission = gate.enter(deadline, attempts > 0);
+      permit = admission.permit();
+      waitNanos = admission.waitNanos();
+    } catch (CircuitOpenException | LimitReachedException e) {
+      if (attempts == 0) {
+        throw e;
+      }
+      isDone = true;
+    }
+    return permit != null;
+  }
+
+  HttpRequest startAttempt() {
+    discardResponse();
+    attempts++;
+    attemptStartedAt = System.nanoTime();
+    attemptNanos = Math.max(1, Math.min(deadline - attemptStartedAt, contract.timeouts().attempt().toNanos()));
+    return request.timeout(Duration.ofNanos(Math.min(headersNanos, attemptNanos))).build();
+  }
+
+  /** Limits the body to the time of the attempt that has started. */
+  BodyHandler<T> bounded(BodyHandler<T> handler) {
+    long endsAt = attemptStartedAt + attemptNanos;
+    return info -> new BoundedBody<>(handler.apply(info), endsAt, Long.MAX_VALUE);
+  }
+
+  void onResponse(HttpResponse<T> received) {
+    response = received;
+    int status = received.statusCode();
+    ErrorAction action = contract.errorFor(status).map(Contract.ErrorRow::action).orElse(null);
+    leave(status >= 500 || action == ErrorAction.FAIL_FAST, false);
+    if (action != null && LOGGED_ACTIONS.contains(action)) {
+      LOG.warn("{} returned {}: {}", contract.name(), status, action);
+    }
+    if (action == ErrorAction.REFRESH_CREDENTIALS_AND_RETRY_ONCE && credentials != null && !wasRefreshed) {
+      wasRefreshed = true;
+      credentials.renew(bearer);
+    } else if (isRetryable(status, action) && (isRepeatable || status == 429)) {
+      retryIn(Backoff.retryAfterMs(received.headers()).map(Backoff::atLeast).orElseGet(this::delayMs));
+    } else {
+      isDone = true;
+    }
+  }
+
+  void onError(IOException failure) {
+    error = failure;
+    // A body that is ended at the deadline may be reported as a cancelled subscription.
+    if (!(failure instanceof HttpTimeoutException) && System.nanoTime() - attemptStartedAt >= attemptNanos) {
+      error = new HttpTimeoutException(contract.name() + ": the provider didn't respond in time");
+      error.initCause(failure);
+    }
+    leave(true, error instanceof HttpTimeoutException);
+    // After a redirect, the connection that failed may be the second one.
+    boolean wasNotSent = (failure instanceof ConnectException || failure instanceof HttpConnectTimeoutException)
+        && client.followRedirects() == HttpClient.Redirect.NEVER;
+    if (contract.retry().onNetworkErrors() && (isRepeatable || wasNotSent)) {
+      retryIn(delayMs());
+    } else {
+      isDone = true;
+    }
+  }
+
+  HttpResponse<T> result() throws IOException {
+    if (response == null) {
+      throw error;
+    }
+    return response;
+  }
+
+  @Override
+  public void close() {
+    if (permit != null) {
+      gate.cancel(permit);
+    }
+    if (!isDone) {
+      discardResponse();
+    }
+    gate.recordDuration(System.nanoTime() - startedAt);
+  }
+
+  /** Adds an idempotency key if the contract has one. Returns whether a retry can't have a second effect. */
+  private boolean makeRepeatable(HttpRequest original) {
+    String method = original.method();
+    String header = contract.idempotencyHeader();
+    if (SAFE_METHODS.contains(method)) {
+      return true;
+    }
+    if (!contract.idempotent()) {
+      return false;
+    }
+    if (header != null && original.headers().firstValue(header).orElse("").isEmpty()) {
+      request.setHeader(header, UUID.randomUUID().toString());
+    }
+    return header != null || method.equals("PUT") || method.equals("DELETE");
+  }
+
+  private boolean isRetryable(int status, ErrorAction action) {
+    if (action == null || action == ErrorAction.FAIL_FAST) {
+      return contract.retry().onStatuses().contains(status);
+    }
+    return action == ErrorAction.BACK_OFF_RETRY_AFTER || action == ErrorAction.RETRY_WITH_BACKOFF;
+  }
+
+  private long delayMs() {
+    List<Integer> delays = contract.retry().delaysMs();
+    long max = delays.get(Math.min(retries, delays.size() - 1));
+    return switch (contract.retry().jitter()) {
+      case FULL -> Backoff.between(0, max);
+      case EQUAL -> Backoff.between(max / 2, max);
+      case NONE -> max;
+    };
+  }
+
+  private void retryIn(long ms) {
+    waitNanos = TimeUnit.MILLISECONDS.toNanos(ms);
+    isDone = retries++ >= contract.retry().maxRetries() || waitNanos >= deadline - System.nanoTime();
+  }
+
+  private void leave(boolean failed, boolean timedOut) {
+    gate.leave(permit, failed, timedOut, System.nanoTime() - attemptStartedAt);
+    permit = null;
+  }
+
+  private void discardResponse() {
+    if (response != null && response.body() instanceof AutoCloseable unread) {
+      try {
+        unread.close();
+      } catch (Exception e) {
+        LOG.debug("The body of a failed attempt can't be closed", e);
+      }
+    }
+    response = null;
+  }
+}

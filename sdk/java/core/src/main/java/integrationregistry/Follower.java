@@ -1,0 +1,174 @@
+package integrationregistry;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CountDownLatch;
+import java.util.function.LongSupplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Keeps the settings of one integration up to date. */
+final class Follower {
+  private static final Logger LOG = LoggerFactory.getLogger(Follower.class);
+  private static final int MIN_POLL_MS = 24_000;
+  private static final int MAX_POLL_MS = 36_000;
+  private static final int MIN_GAP_MS = 500;
+  private static final int HINT_SPREAD_MS = 100;
+
+  /** The folders and the pinned keys may be null. */
+  record Options(
+      String instance, Path bootstrapDir, Path cacheDir, Map<String, String> pinnedKeys, LongSupplier clockMs) {}
+
+  final Integration integration;
+  final Schedule schedule;
+  /** Opens when there are settings and the registry was asked once, or when waiting is pointless. */
+  final CountDownLatch ready = new CountDownLatch(1);
+  /** The registry only accepts reports about integrations that it serves to the token. */
+  volatile boolean isServed;
+
+  private final Remote remote;
+  private final Options options;
+  private final Backoff backoff = new Backoff();
+  private Map<String, String> keys;
+  private volatile String etag;
+  private String origin;
+  private boolean isConfirmed;
+
+  Follower(Integration integration, Remote remote, Options options) {
+    this.integration = integration;
+    this.remote = remote;
+    this.options = options;
+    keys = Objects.requireNonNullElse(options.pinnedKeys, Map.of());
+    schedule = new Schedule(this::poll, options.clockMs);
+    load(options.bootstrapDir);
+    load(options.cacheDir);
+  }
+
+  /** Asks for the settings soon, unless this ETag is in use. */
+  void hint(String announcedEtag) {
+    if (!announcedEtag.equals(etag)) {
+      schedule.runWithin(Backoff.between(0, HINT_SPREAD_MS));
+    }
+  }
+
+  private void poll() throws InterruptedException {
+    schedule.pause(MIN_GAP_MS);
+    try {
+      Optional<SignedRelease> signed = remote.release(integration.name(), etag);
+      isServed = true;
+      if (signed.isPresent()) {
+        receive(signed.get());
+      }
+      if (!isConfirmed) {
+        integration.reportSoon.run();
+      }
+      isConfirmed = true;
+      integration.problem = null;
+      integration.setRefusal(null);
+      backoff.reset();
+      schedule.runWithin(Backoff.between(MIN_POLL_MS, MAX_POLL_MS));
+    } catch (IOException | RuntimeException e) {
+      fail(e);
+    }
+    if (integration.hasSettings()) {
+      ready.countDown();
+    }
+  }
+
+  private void fail(Exception error) {
+    String reason = reason(error);
+    if (!reason.equals(integration.problem)) {
+      LOG.warn("{}: the settings can't be updated: {}", integration.name(), reason);
+    }
+    integration.problem = reason;
+    long requestedMs = StatusException.requestedWaitMs(error);
+    long waitMs = backoff.nextMs(requestedMs);
+    if (requestedMs > 0) {
+      schedule.pause(waitMs);
+    }
+    schedule.runWithin(waitMs);
+    if (error instanceof StatusException refusal && StatusException.isUnauthorized(refusal.status)) {
+      ready.countDown();
+    }
+  }
+
+  private void receive(SignedRelease signed) throws IOException, InterruptedException {
+    if (options.pinnedKeys == null && !keys.containsKey(signed.keyId())) {
+      keys = remote.publicKeys();
+    }
+    try {
+      apply(signed, keys.get(signed.keyId()));
+    } catch (IllegalArgumentException e) {
+      if (signed.claimedNumber() > 0) {
+        integration.setRefusal(new Integration.Refusal(signed.claimedNumber(), reason(e)));
+      }
+      throw e;
+    }
+    save(signed);
+  }
+
+  private void apply(SignedRelease signed, String key) {
+    signed.verify(key);
+    if (!signed.etag().equals(etag)) {
+      Settings next = SettingsParser.release(signed.body(), options.instance);
+      if (!next.integration().equals(integration.name())) {
+        throw new IllegalArgumentException("these are the settings of " + next.integration());
+      }
+      if (signed.origin().equals(origin)) {
+        requireSuccessor(next, integration.settings());
+      }
+      integration.apply(next);
+      LOG.info("{}: using release {} of {}", next.integration(), next.release(), next.environment());
+    }
+    etag = signed.etag();
+    origin = signed.origin();
+  }
+
+  /** A restored registry starts a higher epoch, in which lower numbers are newer. */
+  private void requireSuccessor(Settings next, Settings current) {
+    if (!next.environment().equals(current.environment())) {
+      // A file may be of another environment than the token.
+      if (isConfirmed) {
+        throw new IllegalArgumentException("these are the settings of " + next.environment());
+      }
+    } else if (next.epoch() == current.epoch() ? next.release() <= current.release() : next.epoch() < current.epoch()) {
+      throw new IllegalArgumentException(
+          "release " + next.release() + " of epoch " + next.epoch() + " is not newer than the one in use");
+    }
+  }
+
+  private void load(Path folder) {
+    if (folder == null || Files.notExists(fileIn(folder))) {
+      return;
+    }
+    try {
+      StoredRelease stored = StoredRelease.load(fileIn(folder));
+      apply(stored.release(), options.pinnedKeys == null ? stored.key() : keys.get(stored.release().keyId()));
+    } catch (IOException | IllegalArgumentException e) {
+      LOG.warn("{} is not used: {}", fileIn(folder), e.toString());
+    }
+  }
+
+  private void save(SignedRelease signed) {
+    if (options.cacheDir == null) {
+      return;
+    }
+    try {
+      new StoredRelease(signed, keys.get(signed.keyId())).save(fileIn(options.cacheDir));
+    } catch (IOException e) {
+      LOG.warn("{}: the settings can't be saved: {}", integration.name(), e.toString());
+    }
+  }
+
+  private Path fileIn(Path folder) {
+    return folder.resolve(integration.name() + ".json");
+  }
+
+  private static String reason(Exception error) {
+    return "%.500s".formatted(Objects.requireNonNullElse(error.getMessage(), error.toString()));
+  }
+}

@@ -1,0 +1,95 @@
+package integrationregistry;
+
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/** The state of one contract between calls: its circuit breaker, rate limits and counters. */
+final class Gate {
+  static final int[] LATENCY_BUCKETS_MS = {5, 10, 25, 50, 100, 250, 500, 1_000, 2_500, 5_000, 10_000, 30_000};
+
+  /** A permit for one attempt, or the time to wait before asking again. */
+  record Admission(LiveBreaker.Status permit, long waitNanos) {}
+
+  final String contract;
+  private final LiveBreaker breaker;
+  private final Map<Duration, SlidingWindow> windows = new HashMap<>();
+  private final long[] buckets = new long[LATENCY_BUCKETS_MS.length + 1];
+  private List<Contract.Limit> limits = List.of();
+  private double sumMs;
+  private long calls;
+  private long failures;
+  private long retries;
+  private long rejected;
+  private long timeouts;
+
+  Gate(String contract, LiveBreaker breaker) {
+    this.contract = contract;
+    this.breaker = breaker;
+  }
+
+  /** Applies the contract's settings, or null if it has none. */
+  synchronized void configure(Contract settings) {
+    breaker.configure(settings == null ? null : settings.breaker());
+    limits = settings == null ? List.of() : settings.limits();
+    limits.forEach(limit -> windows.computeIfAbsent(limit.window(), SlidingWindow::new));
+  }
+
+  synchronized Admission enter(long deadline, boolean isRetry) throws CircuitOpenException, LimitReachedException {
+    LiveBreaker.Status permit = breaker.admit();
+    if (permit == null) {
+      rejected += isRetry ? 0 : 1;
+      throw new CircuitOpenException(contract);
+    }
+    long now = System.nanoTime();
+    for (Contract.Limit limit : limits) {
+      long wait = windows.get(limit.window()).nanosUntilBelow(limit.calls(), now);
+      if (wait == 0) {
+        continue;
+      }
+      breaker.cancel(permit);
+      if (limit.action() == Contract.LimitAction.WAIT && wait < deadline - now) {
+        return new Admission(null, wait);
+      }
+      rejected += isRetry ? 0 : 1;
+      throw new LimitReachedException(contract, limit.name(), Duration.ofNanos(wait));
+    }
+    limits.forEach(limit -> windows.get(limit.window()).add(now));
+    calls++;
+    retries += isRetry ? 1 : 0;
+    return new Admission(permit, 0);
+  }
+
+  synchronized void leave(LiveBreaker.Status permit, boolean failed, boolean timedOut, long nanos) {
+    breaker.record(permit, failed, nanos);
+    failures += failed ? 1 : 0;
+    timeouts += timedOut ? 1 : 0;
+  }
+
+  synchronized void cancel(LiveBreaker.Status permit) {
+    breaker.cancel(permit);
+  }
+
+  synchronized void recordDuration(long nanos) {
+    double ms = nanos / 1e6;
+    int bucket = 0;
+    while (bucket < LATENCY_BUCKETS_MS.length && ms > LATENCY_BUCKETS_MS[bucket]) {
+      bucket++;
+    }
+    buckets[bucket]++;
+    sumMs += ms;
+  }
+
+  synchronized LiveBreaker.Status breakerStatus() {
+    return breaker.status();
+  }
+
+  synchronized Integration.Counters counters() {
+    return new Integration.Counters(calls, failures, retries, rejected, timeouts);
+  }
+
+  synchronized Map<String, Object> latency() {
+    return Map.of("buckets", buckets.clone(), "sum_ms", Math.round(sumMs));
+  }
+}

@@ -1,0 +1,170 @@
+package integrationregistry;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.github.resilience4j.circuitbreaker.CircuitBreakerRegistry;
+import java.net.http.HttpClient;
+import java.time.Instant;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Executor;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.function.BiConsumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** One integration: its current settings, and the clients that follow them. */
+public final class Integration {
+  private static final Logger LOG = LoggerFactory.getLogger(Integration.class);
+  private static final int MAX_RESOLVED_ATTEMPTS = 10_000;
+
+  /** A release that this process doesn't use, and why. */
+  public record Refusal(long release, String reason) {}
+
+  /** Totals since the process started. Each attempt counts as a call. */
+  public record Counters(long calls, long failures, long retries, long rejected, long timeouts) {}
+
+  public enum BreakerState { CLOSED, OPEN, HALF_OPEN, FORCED_OPEN, FORCED_CLOSED }
+
+  final BlockingQueue<Long> resolvedAttempts = new LinkedBlockingQueue<>(MAX_RESOLVED_ATTEMPTS);
+  final Runnable reportSoon;
+  volatile String problem;
+
+  private final String name;
+  private final CircuitBreakerRegistry circuitBreakers;
+  private final Executor notifier;
+  private final Map<String, Gate> gates = new HashMap<>();
+  private final Map<String, LiveHttpClient> clients = new ConcurrentHashMap<>();
+  private final List<BiConsumer<Settings, Settings>> listeners = new CopyOnWriteArrayList<>();
+  private volatile Settings settings;
+  private volatile Refusal refusal;
+  private Instant appliedAt;
+
+  Integration(String name, CircuitBreakerRegistry circuitBreakers, Executor notifier, Runnable reportSoon) {
+    this.name = name;
+    this.circuitBreakers = circuitBreakers;
+    this.notifier = notifier;
+    this.reportSoon = reportSoon;
+  }
+
+  public String name() {
+    return name;
+  }
+
+  public boolean hasSettings() {
+    return settings != null;
+  }
+
+  /** Returns the current settings, or throws {@link NoSettingsException}. */
+  public Settings settings() {
+    if (settings == null) {
+      throw new NoSettingsException(name + " has no settings: " + problem().orElse("none were received yet"));
+    }
+    return settings;
+  }
+
+  /** Returns why the last request to the registry failed. */
+  public Optional<String> problem() {
+    return Optional.ofNullable(problem);
+  }
+
+  /** Returns the newest release if it was refused. */
+  public Optional<Refusal> refused() {
+    return Optional.ofNullable(refusal);
+  }
+
+  /** Returns the client for a contract. */
+  public LiveHttpClient http(String contract) {
+    return clients.computeIfAbsent(contract, key -> {
+      var connections = new Connections(HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1));
+      return new LiveHttpClient(this, gate(key), connections, null, null);
+    });
+  }
+
+  public BreakerState breakerState(String contract) {
+    return gate(contract).breakerStatus().state();
+  }
+
+  public Counters counters(String contract) {
+    return gate(contract).counters();
+  }
+
+  /**
+   * Calls the listener with the previous settings, or null, and the new ones after each change, in another thread.
+   * Returns an action that removes the listener.
+   */
+  public Runnable onChange(BiConsumer<Settings, Settings> listener) {
+    listeners.add(listener);
+    return () -> listeners.remove(listener);
+  }
+
+  /** Reports a redriven message as processed. Pass its header {@code x-registry-attempt}, or null if it has none. */
+  public void resolved(String attempt) {
+    if (attempt != null && attempt.matches("\\d{1,15}") && resolvedAttempts.offer(Long.valueOf(attempt))) {
+      reportSoon.run();
+    }
+  }
+
+  synchronized void apply(Settings next) {
+    Settings previous = settings;
+    gates.forEach((contract, gate) -> gate.configure(next.contracts().get(contract)));
+    settings = next;
+    appliedAt = Instant.now();
+    reportSoon.run();
+    for (var listener : listeners) {
+      notifier.execute(() -> {
+        try {
+          listener.accept(previous, next);
+        } catch (RuntimeException e) {
+          LOG.warn("{}: a listener failed", name, e);
+        }
+      });
+    }
+  }
+
+  void setRefusal(Refusal next) {
+    if (!Objects.equals(refusal, next)) {
+      refusal = next;
+      reportSoon.run();
+    }
+  }
+
+  /** Returns this integration's part of an instance report. */
+  synchronized ObjectNode report(boolean withLatency) {
+    ObjectNode report = Field.JSON.createObjectNode().putPOJO("refused", refusal).putNull("release");
+    if (settings == null) {
+      return report;
+    }
+    if (settings.release() > 0) {
+      report.put("release", settings.release()).put("content_hash", settings.contentHash());
+      report.put("applied_at", appliedAt.toString());
+    }
+    ObjectNode breakers = report.putObject("breakers");
+    ObjectNode counters = report.putObject("counters");
+    gates.forEach((contract, gate) -> {
+      if (settings.contracts().containsKey(contract)) {
+        LiveBreaker.Status status = gate.breakerStatus();
+        breakers.putObject(contract)
+            .put("state", status.state().name().toLowerCase(Locale.ROOT))
+            .put("since", status.since().toString());
+        ObjectNode totals = Field.JSON.valueToTree(gate.counters());
+        counters.set(contract, withLatency ? totals.putPOJO("latency", gate.latency()) : totals);
+      }
+    });
+    return report;
+  }
+
+  private synchronized Gate gate(String contract) {
+    return gates.computeIfAbsent(contract, key -> {
+      var gate = new Gate(key, new LiveBreaker(name + "/" + key, circuitBreakers, reportSoon));
+      gate.configure(settings == null ? null : settings.contracts().get(key));
+      return gate;
+    });
+  }
+}

@@ -1,0 +1,115 @@
+package integrationregistry;
+
+import integrationregistry.Integration.BreakerState;
+import io.github.resilience4j.circuitbreaker.CircuitBreaker;
+import io.github.resilience4j.circuitbreaker.CircuitBreaker.State;
+import io.github.resilience4j.circuitbreaker.CircuitBreakerConfig;
+import io.github.resilience4j.circuitbreaker.CircuitBreakerRegistry;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Objects;
+import java.util.concurrent.TimeUnit;
+
+/** A resilience4j circuit breaker that is replaced when its rules change. The gate's lock guards it. */
+final class LiveBreaker {
+  private static final Duration NEVER_SLOW = Duration.ofDays(2);
+  private static final Exception FAILURE = new IOException("the attempt failed");
+
+  /** Also the permit for an attempt, whose result only counts while this object is the current one. */
+  record Status(BreakerState state, Instant since) {}
+
+  private final String name;
+  private final CircuitBreakerRegistry registry;
+  private final Runnable onChange;
+  private Contract.Breaker rules;
+  private CircuitBreaker breaker;
+  private Status status = new Status(BreakerState.CLOSED, Instant.now());
+
+  LiveBreaker(String name, CircuitBreakerRegistry registry, Runnable onChange) {
+    this.name = name;
+    this.registry = registry;
+    this.onChange = onChange;
+  }
+
+  /** Applies rules, or null for none. An open breaker stays open; the counts of a closed one start again. */
+  void configure(Contract.Breaker next) {
+    if (Objects.equals(rules, next)) {
+      return;
+    }
+    Status before = status();
+    rules = next;
+    registry.remove(name);
+    breaker = next == null ? null : create(before);
+    status = new Status(before.state, before.since);
+    status();
+  }
+
+  /** Returns a permit, or null if the attempt is rejected. */
+  Status admit() {
+    boolean isAdmitted = breaker == null || breaker.tryAcquirePermission();
+    Status current = status();
+    return isAdmitted ? current : null;
+  }
+
+  void cancel(Status permit) {
+    if (breaker != null && permit == status) {
+      breaker.releasePermission();
+    }
+  }
+
+  void record(Status permit, boolean failed, long nanos) {
+    if (breaker == null || permit != status) {
+      return;
+    }
+    if (failed) {
+      breaker.onError(nanos, TimeUnit.NANOSECONDS, FAILURE);
+    } else {
+      breaker.onSuccess(nanos, TimeUnit.NANOSECONDS);
+    }
+    // resilience4j would judge the trials by their failure rate.
+    if (failed && permit.state == BreakerState.HALF_OPEN && breaker.getState() != State.OPEN) {
+      breaker.transitionToOpenState();
+    }
+    status();
+  }
+
+  Status status() {
+    BreakerState state = switch (breaker == null ? State.CLOSED : breaker.getState()) {
+      case CLOSED -> BreakerState.CLOSED;
+      case OPEN -> BreakerState.OPEN;
+      case HALF_OPEN -> BreakerState.HALF_OPEN;
+      case FORCED_OPEN -> BreakerState.FORCED_OPEN;
+      case DISABLED, METRICS_ONLY -> BreakerState.FORCED_CLOSED;
+    };
+    if (state != status.state) {
+      status = new Status(state, Instant.now());
+      onChange.run();
+    }
+    return status;
+  }
+
+  private CircuitBreaker create(Status before) {
+    CircuitBreaker created = registry.circuitBreaker(name, CircuitBreakerConfig.custom()
+        .slidingWindowType(CircuitBreakerConfig.SlidingWindowType.TIME_BASED)
+        .slidingWindowSize(rules.windowSeconds())
+        .minimumNumberOfCalls(rules.minimumCalls())
+        .failureRateThreshold(rules.failurePercent())
+        .waitDurationInOpenState(Duration.ofSeconds(rules.openSeconds()))
+        .automaticTransitionFromOpenToHalfOpenEnabled(true)
+        .permittedNumberOfCallsInHalfOpenState(rules.halfOpenCalls())
+        .slowCallDurationThreshold(NEVER_SLOW)
+        .build());
+    if (rules.forced() == Contract.Forced.OPEN) {
+      created.transitionToForcedOpenState();
+    } else if (rules.forced() == Contract.Forced.CLOSED) {
+      created.transitionToDisabledState();
+    } else if (before.state == BreakerState.OPEN) {
+      created.transitionToOpenStateUntil(before.since.plusSeconds(rules.openSeconds()));
+    } else if (before.state == BreakerState.HALF_OPEN) {
+      created.transitionToOpenState();
+      created.transitionToHalfOpenState();
+    }
+    return created;
+  }
+}

@@ -1,0 +1,159 @@
+package integrationregistry;
+
+import java.io.IOException;
+import java.net.Authenticator;
+import java.net.CookieHandler;
+import java.net.ProxySelector;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.net.http.HttpResponse.BodyHandler;
+import java.net.http.HttpResponse.PushPromiseHandler;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLParameters;
+
+/**
+ * An HttpClient that follows the settings of a contract. The {@code with} methods return copies, which share the
+ * contract's circuit breaker and rate limits.
+ */
+public final class LiveHttpClient extends HttpClient {
+  private final Integration integration;
+  private final Gate gate;
+  private final Connections connections;
+  private final Token credentials;
+  private final String baseUrl;
+
+  LiveHttpClient(Integration integration, Gate gate, Connections connections, Token credentials, String baseUrl) {
+    this.integration = integration;
+    this.gate = gate;
+    this.connections = connections;
+    this.credentials = credentials;
+    this.baseUrl = baseUrl;
+  }
+
+  /** Connects with this builder: for a proxy, a private CA, a client certificate or HTTP/2. */
+  public LiveHttpClient withConnections(HttpClient.Builder builder) {
+    return new LiveHttpClient(integration, gate, new Connections(builder), credentials, baseUrl);
+  }
+
+  /** Sends through an existing client, which keeps its own connect timeout. */
+  public LiveHttpClient withClient(HttpClient client) {
+    return new LiveHttpClient(integration, gate, new Connections(client), credentials, baseUrl);
+  }
+
+  /** Sends a bearer token. The supplier is called at first, and again when the provider refuses the token. */
+  public LiveHttpClient withCredentials(Supplier<String> token) {
+    return new LiveHttpClient(integration, gate, connections, Token.of(token), baseUrl);
+  }
+
+  /** Replaces the endpoint in the settings. */
+  public LiveHttpClient withBaseUrl(String url) {
+    return new LiveHttpClient(integration, gate, connections, credentials, url);
+  }
+
+  /** Starts a request for a path below the current endpoint. */
+  public HttpRequest.Builder request(String path) {
+    return HttpRequest.newBuilder(uri(path));
+  }
+
+  /** Returns the URI of a path below the current endpoint. */
+  public URI uri(String path) {
+    String base = baseUrl != null ? baseUrl : integration.settings().contract(gate.contract).endpoint();
+    if (base == null) {
+      throw new NoSettingsException(gate.contract + " has no endpoint; add one to the design record or set a base URL");
+    }
+    if (path.isEmpty()) {
+      return URI.create(base);
+    }
+    return URI.create(base + (base.endsWith("/") ? "" : "/") + (path.startsWith("/") ? path.substring(1) : path));
+  }
+
+  @Override
+  public <T> HttpResponse<T> send(HttpRequest request, BodyHandler<T> handler)
+      throws IOException, InterruptedException {
+    try (Call<T> call = newCall(request)) {
+      while (!call.isDone()) {
+        TimeUnit.NANOSECONDS.sleep(call.waitNanos());
+        if (call.admit()) {
+          try {
+            call.onResponse(call.client.send(call.startAttempt(), call.bounded(handler)));
+          } catch (IOException e) {
+            call.onError(e);
+          }
+        }
+      }
+      return call.result();
+    }
+  }
+
+  @Override
+  public <T> CompletableFuture<HttpResponse<T>> sendAsync(HttpRequest request, BodyHandler<T> handler) {
+    return sendAsync(request, handler, null);
+  }
+
+  @Override
+  public <T> CompletableFuture<HttpResponse<T>> sendAsync(
+      HttpRequest request, BodyHandler<T> handler, PushPromiseHandler<T> pushes) {
+    try {
+      return new AsyncCall<>(newCall(request), handler, pushes).start();
+    } catch (NoSettingsException e) {
+      return CompletableFuture.failedFuture(e);
+    }
+  }
+
+  private <T> Call<T> newCall(HttpRequest request) {
+    return new Call<>(request, integration.settings(), gate, connections, credentials);
+  }
+
+  @Override
+  public Optional<CookieHandler> cookieHandler() {
+    return connections.current().cookieHandler();
+  }
+
+  @Override
+  public Optional<Duration> connectTimeout() {
+    return connections.current().connectTimeout();
+  }
+
+  @Override
+  public Redirect followRedirects() {
+    return connections.current().followRedirects();
+  }
+
+  @Override
+  public Optional<ProxySelector> proxy() {
+    return connections.current().proxy();
+  }
+
+  @Override
+  public SSLContext sslContext() {
+    return connections.current().sslContext();
+  }
+
+  @Override
+  public SSLParameters sslParameters() {
+    return connections.current().sslParameters();
+  }
+
+  @Override
+  public Optional<Authenticator> authenticator() {
+    return connections.current().authenticator();
+  }
+
+  @Override
+  public Version version() {
+    return connections.current().version();
+  }
+
+  @Override
+  public Optional<Executor> executor() {
+    return connections.current().executor();
+  }
+}

@@ -1,0 +1,105 @@
+package integrationregistry;
+
+import io.github.resilience4j.circuitbreaker.CircuitBreakerRegistry;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+
+/** A connection to a registry, with the token of one system in one environment. */
+final class LiveRegistry implements Registry {
+  private static final int TOKEN_CHECK_MS = 10_000;
+
+  private final Map<String, Follower> followers = new ConcurrentHashMap<>();
+  private final Map<String, Settings> defaults;
+  private final Follower.Options options;
+  private final Duration startTimeout;
+  private final CircuitBreakerRegistry circuitBreakers;
+  private final Remote remote;
+  private final ChangeStream stream;
+  private final Reporter reporter;
+  private final Schedule tokenCheck;
+  private boolean isClosed;
+
+  LiveRegistry(RegistryBuilder from) {
+    defaults = Map.copyOf(from.defaults);
+    options = new Follower.Options(from.instance, from.bootstrapDir, from.cacheDir, from.publicKeys, from.clockMs);
+    startTimeout = from.startTimeout;
+    circuitBreakers = from.circuitBreakers;
+    remote = new Remote(from.url, from.token, from.connections);
+    stream = new ChangeStream(remote, followers, from.clockMs);
+    reporter = new Reporter(remote, followers.values(), from.instance);
+    tokenCheck = new Schedule(this::checkToken, from.clockMs);
+    if (!from.report) {
+      reporter.schedule.stop();
+    }
+  }
+
+  @Override
+  public Integration integration(String name) {
+    Follower follower = follow(name);
+    try {
+      if (!follower.ready.await(startTimeout.toMillis(), TimeUnit.MILLISECONDS)) {
+        follower.ready.countDown();
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+    return follower.integration;
+  }
+
+  @Override
+  public synchronized void close() {
+    isClosed = true;
+    stream.close();
+    schedules().forEach(Schedule::stop);
+  }
+
+  /** Sends the requests for settings that are due. For the contract suite, after it has moved the clock. */
+  void pollIfDue() {
+    tokenCheck.runIfDue();
+    followers.values().forEach(follower -> follower.schedule.runIfDue());
+  }
+
+  private synchronized Follower follow(String name) {
+    if (followers.containsKey(name)) {
+      return followers.get(name);
+    }
+    if (isClosed) {
+      throw new IllegalStateException("the registry is closed");
+    }
+    if (!name.matches("[a-z0-9][a-z0-9.-]{0,99}")) {
+      throw new IllegalArgumentException("\"" + name + "\" is not the name of an integration");
+    }
+    var integration = new Integration(name, circuitBreakers, Threads.inOrder(), reporter::reportSoon);
+    if (defaults.containsKey(name)) {
+      integration.apply(defaults.get(name));
+    }
+    var follower = new Follower(integration, remote, options);
+    followers.put(name, follower);
+    follower.schedule.runWithin(0);
+    if (followers.size() == 1) {
+      stream.schedule.runWithin(0);
+      tokenCheck.runWithin(TOKEN_CHECK_MS);
+    }
+    return follower;
+  }
+
+  private void checkToken() {
+    tokenCheck.runWithin(TOKEN_CHECK_MS);
+    if (remote.hasNewToken()) {
+      for (Schedule schedule : schedules()) {
+        schedule.pause(0);
+        schedule.runWithin(0);
+      }
+    }
+  }
+
+  private List<Schedule> schedules() {
+    var schedules = new ArrayList<>(List.of(tokenCheck, stream.schedule, reporter.schedule));
+    followers.values().forEach(follower -> schedules.add(follower.schedule));
+    return schedules;
+  }
+}

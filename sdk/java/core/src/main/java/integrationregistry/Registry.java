@@ -1,0 +1,15 @@
+package integrationregistry;
+
+/** The source of live settings. Create one per process; it is safe to share between threads. */
+public sealed interface Registry extends AutoCloseable permits LiveRegistry, OfflineRegistry {
+  static RegistryBuilder builder(String url) {
+    return new RegistryBuilder(url);
+  }
+
+  /** Returns an integration. The first call for a name waits for its settings, for two seconds by default. */
+  Integration integration(String name);
+
+  /** Stops following the settings. Clients keep the current ones. */
+  @Override
+  void close();
+}

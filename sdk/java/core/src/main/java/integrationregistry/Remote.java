@@ -1,0 +1,141 @@
+package integrationregistry;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpRequest.BodyPublishers;
+import java.net.http.HttpResponse;
+import java.net.http.HttpResponse.BodyHandler;
+import java.net.http.HttpResponse.BodyHandlers;
+import java.net.http.HttpResponse.BodySubscribers;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.zip.GZIPInputStream;
+
+/** HTTP requests to the registry. */
+final class Remote {
+  static final String SDK = "integration-registry-sdk-java/"
+      + Objects.requireNonNullElse(Remote.class.getPackage().getImplementationVersion(), "unknown");
+  private static final int MAX_BODY_BYTES = 2_000_000;
+  private static final Duration TIMEOUT = Duration.ofSeconds(10);
+  private static final BodyHandler<byte[]> BOUNDED =
+      info -> new BoundedBody<>(BodySubscribers.ofByteArray(), System.nanoTime() + TIMEOUT.toNanos(), MAX_BODY_BYTES);
+
+  private final String origin;
+  private final Token token;
+  private final HttpClient client;
+  private volatile String refusedToken;
+
+  Remote(String url, Token token, HttpClient.Builder connections) {
+    origin = String.valueOf(url).strip().replaceAll("/+$", "");
+    if (!origin.matches("https?://[^/@]+(/.*)?") || URI.create(origin).getHost() == null) {
+      throw new IllegalArgumentException(
+          "the registry's URL must start with https:// or http:// and a valid host, and contain no user name");
+    }
+    if (token == null) {
+      throw new IllegalArgumentException("a token or a token file is required");
+    }
+    this.token = token;
+    client = connections.followRedirects(HttpClient.Redirect.NEVER).build();
+  }
+
+  /** Returns the release in force, or nothing if the ETag, which may be null, is current. */
+  Optional<SignedRelease> release(String integration, String etag) throws IOException, InterruptedException {
+    HttpRequest.Builder request = request("settings/" + integration);
+    var response = send(etag == null ? request : request.header("If-None-Match", etag), BOUNDED);
+    if (response.statusCode() == 304 && etag != null) {
+      return Optional.empty();
+    }
+    return Optional.of(new SignedRelease(
+        json(response), header(response, "X-Settings-Key-Id"), header(response, "X-Settings-Signature"), origin));
+  }
+
+  Map<String, String> publicKeys() throws IOException, InterruptedException {
+    var keys = new HashMap<String, String>();
+    for (JsonNode key : Field.JSON.readTree(json(send(request("keys"), BOUNDED))).path("keys")) {
+      keys.put(key.path("id").asText(), key.path("key").asText());
+    }
+    return keys;
+  }
+
+  JsonNode post(String path, Object document) throws IOException, InterruptedException {
+    HttpRequest.Builder request = request(path)
+        .header("Content-Type", "application/json")
+        .header("X-Settings-Features", "rollouts")
+        .POST(BodyPublishers.ofByteArray(Field.JSON.writeValueAsBytes(document)));
+    return Field.JSON.readTree(json(send(request, BOUNDED)));
+  }
+
+  /** Opens the stream of changes. The caller must close its body. */
+  HttpResponse<InputStream> changes() throws IOException, InterruptedException {
+    return send(request("settings/stream").setHeader("Accept", "text/event-stream"), BodyHandlers.ofInputStream());
+  }
+
+  /** Returns true once when a refused token has been replaced. */
+  boolean hasNewToken() {
+    String refused = refusedToken;
+    if (refused == null || refused.equals(token.value())) {
+      return false;
+    }
+    refusedToken = null;
+    return true;
+  }
+
+  static void requireContentType(HttpResponse<?> response, String expected) throws IOException {
+    if (response.statusCode() != 200) {
+      throw new StatusException(response);
+    }
+    String type = header(response, "Content-Type").toLowerCase(Locale.ROOT);
+    if (!type.startsWith(expected)) {
+      throw new IOException("the response is of type \"" + type + "\"; check the registry's URL");
+    }
+  }
+
+  private HttpRequest.Builder request(String path) {
+    return HttpRequest.newBuilder(URI.create(origin + "/api/v1/" + path))
+        .version(HttpClient.Version.HTTP_1_1)
+        .timeout(TIMEOUT)
+        .headers("User-Agent", SDK, "Accept", "application/json", "Accept-Encoding", "identity");
+  }
+
+  private <T> HttpResponse<T> send(HttpRequest.Builder request, BodyHandler<T> handler)
+      throws IOException, InterruptedException {
+    String bearer = token.value();
+    var response = client.send(request.setHeader("Authorization", "Bearer " + bearer).build(), handler);
+    if (response.statusCode() == 401) {
+      if (response.body() instanceof InputStream unread) {
+        unread.close();
+      }
+      String refused = bearer;
+      bearer = token.renew(refused);
+      if (!bearer.equals(refused)) {
+        response = client.send(request.setHeader("Authorization", "Bearer " + bearer).build(), handler);
+      }
+    }
+    if (StatusException.isUnauthorized(response.statusCode())) {
+      refusedToken = bearer;
+    }
+    return response;
+  }
+
+  private static String json(HttpResponse<byte[]> response) throws IOException {
+    requireContentType(response, "application/json");
+    InputStream raw = new ByteArrayInputStream(response.body());
+    try (InputStream body = header(response, "Content-Encoding").equals("gzip") ? new GZIPInputStream(raw) : raw) {
+      return new String(body.readNBytes(MAX_BODY_BYTES), StandardCharsets.UTF_8);
+    }
+  }
+
+  private static String header(HttpResponse<?> response, String name) {
+    return response.headers().firstValue(name).orElse("");
+  }
+}

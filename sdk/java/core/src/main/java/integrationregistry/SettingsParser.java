@@ -1,0 +1,163 @@
+package integrationregistry;
+
+import integrationregistry.Contract.Limit;
+import integrationregistry.Contract.LimitAction;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Objects;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/** Parses settings and checks their ranges. Unknown fields are ignored, so that later registries can add some. */
+final class SettingsParser {
+  private static final int DAY_MS = 86_400_000;
+  private static final Pattern ENDPOINT = Pattern.compile("https?://[\\w.~\\-\\[\\]:@]+([/?#][^\\s<>\"`\\\\^{}|]*)?");
+  private static final Pattern HEADER = Pattern.compile("[!#$%&'*+\\-.^`|~\\w]{1,100}");
+  private static final Pattern PERCENT = Pattern.compile("100(\\.0{1,6})?|0?\\d{1,2}(\\.\\d{1,6})?");
+  private static final Pattern DURATION =
+      Pattern.compile("P(?:(\\d{1,5})W)?(?:(\\d{1,5})D)?(?:T(?:(\\d{1,5})H)?(?:(\\d{1,6})M)?(?:(\\d{1,8})S)?)?");
+  private static final long[] DURATION_UNITS_SECONDS = {604_800, 86_400, 3_600, 60, 1};
+
+  private SettingsParser() {}
+
+  /** Returns the settings of a release for one instance: those of its rollout, if the rollout names the instance. */
+  static Settings release(String body, String instance) {
+    Field release = Field.parse(body);
+    Field rollout = release.get("rollout");
+    String digest = SignedRelease.sha256(instance).substring(0, 16);
+    Field version = rollout.get("instances").list(Field::text).contains(digest) ? rollout : release;
+    return new Settings(
+        release.get("integration").required().text(),
+        release.get("environment").required().text(),
+        release.get("release").number(1, Long.MAX_VALUE),
+        release.get("epoch").number(1, Long.MAX_VALUE),
+        version.get("revision").required().text(),
+        version.get("content_hash").required().text(),
+        version.get("contracts").map(SettingsParser::contract),
+        version.get("topics").map(SettingsParser::topic),
+        tracing(version.get("tracing")));
+  }
+
+  static Settings defaults(String integration, String json) {
+    Field document = Field.parse(json);
+    var contracts = document.get("contracts").map(SettingsParser::contract);
+    var topics = document.get("topics").map(SettingsParser::topic);
+    return new Settings(integration, "", 0, 0, "", "", contracts, topics, tracing(document.get("tracing")));
+  }
+
+  private static Contract contract(String name, Field contract) {
+    return new Contract(
+        name,
+        contract.get("endpoint").text(ENDPOINT),
+        contract.get("idempotent").bool(true),
+        contract.get("idempotency_header").text(HEADER),
+        retry(contract.get("retry")),
+        breaker(contract.get("circuit_breaker")),
+        limits(contract.get("rate_limit")),
+        timeouts(contract.get("timeouts"), contract.get("retry")),
+        contract.get("errors").list(SettingsParser::errorRow));
+  }
+
+  private static Contract.Retry retry(Field retry) {
+    List<Integer> delaysMs = retry.get("delays_ms").list(delay -> (int) delay.number(0, DAY_MS));
+    return new Contract.Retry(
+        retry.get("max_retries").integer(0, 10, 0),
+        delaysMs.isEmpty() ? List.of(200, 400, 800, 1_600, 3_200) : delaysMs,
+        retry.get("jitter").choice(Contract.Jitter.class, Contract.Jitter.FULL),
+        retry.get("retry_on_statuses").list(status -> (int) status.number(100, 599)),
+        retry.get("retry_on_network_errors").bool(false));
+  }
+
+  private static Contract.Breaker breaker(Field breaker) {
+    if (breaker.isAbsent()) {
+      return null;
+    }
+    return new Contract.Breaker(
+        breaker.get("failure_percent").integer(1, 100, 50),
+        breaker.get("window_seconds").integer(1, 3_600, 30),
+        breaker.get("minimum_calls").integer(1, 1_000_000, 20),
+        breaker.get("open_seconds").integer(1, 86_400, 30),
+        breaker.get("half_open_calls").integer(1, 1_000, 1),
+        breaker.get("forced").choice(Contract.Forced.class, null));
+  }
+
+  private static List<Limit> limits(Field limits) {
+    var found = new ArrayList<Limit>();
+    for (LimitKind kind : LimitKind.values()) {
+      String name = kind.name().toLowerCase(Locale.ROOT);
+      LimitAction action = limits.get(kind.actionField).choice(LimitAction.class, kind.defaultAction);
+      if (!limits.get(name).isAbsent()) {
+        found.add(new Limit(name, limits.get(name).number(1, kind.max), kind.window, action));
+      }
+    }
+    return List.copyOf(found);
+  }
+
+  private static Contract.Timeouts timeouts(Field timeouts, Field retry) {
+    int totalMs = timeouts.get("total_ms").integer(1, DAY_MS, 60_000);
+    return new Contract.Timeouts(
+        Duration.ofMillis(timeouts.get("connect_ms").integer(1, 600_000, 1_000)),
+        Duration.ofMillis(timeouts.get("read_ms").integer(1, DAY_MS, 5_000)),
+        Duration.ofMillis(retry.get("attempt_timeout_ms").integer(1, DAY_MS, totalMs)),
+        Duration.ofMillis(totalMs));
+  }
+
+  private static Contract.ErrorRow errorRow(Field row) {
+    return new Contract.ErrorRow(
+        Objects.requireNonNullElse(row.get("status").text(), ""),
+        row.get("code").text(),
+        row.get("action").choice(Contract.ErrorAction.class, null));
+  }
+
+  private static Settings.Topic topic(String name, Field topic) {
+    return new Settings.Topic(
+        name,
+        topic.get("broker").text(),
+        topic.get("key").text(),
+        topic.get("dead_letter").text(),
+        topic.get("ordering").text(),
+        duration(topic.get("deduplication_window")));
+  }
+
+  /** Unlike Duration.parse, this reads weeks. */
+  private static Duration duration(Field field) {
+    Matcher parts = DURATION.matcher(Objects.requireNonNullElse(field.text(DURATION), ""));
+    if (!parts.matches()) {
+      return null;
+    }
+    long seconds = 0;
+    for (int unit = 0; unit < DURATION_UNITS_SECONDS.length; unit++) {
+      seconds += Long.parseLong(Objects.requireNonNullElse(parts.group(unit + 1), "0")) * DURATION_UNITS_SECONDS[unit];
+    }
+    return Duration.ofSeconds(seconds);
+  }
+
+  private static Settings.TracingHeaders tracing(Field tracing) {
+    List<String> headers = tracing.get("headers").list(header -> header.text().toLowerCase(Locale.ROOT));
+    String percent = tracing.get("sampling_percent").text(PERCENT);
+    return new Settings.TracingHeaders(
+        headers.isEmpty() || headers.contains("x-request-id"),
+        headers.isEmpty() || headers.contains("traceparent"),
+        percent == null ? 100 : Double.parseDouble(percent));
+  }
+
+  private enum LimitKind {
+    REQUESTS_PER_MINUTE(60, 10_000_000, "requests_per_minute_action", LimitAction.REJECT_WITH_RETRY_AFTER),
+    BURST_PER_SECOND(1, 1_000_000, "burst_action", LimitAction.REJECT_IMMEDIATELY),
+    DAILY_QUOTA(86_400, 10_000_000_000L, "daily_action", LimitAction.REJECT_AND_CONTACT_SUPPORT);
+
+    final Duration window;
+    final long max;
+    final String actionField;
+    final LimitAction defaultAction;
+
+    LimitKind(int seconds, long max, String actionField, LimitAction defaultAction) {
+      this.window = Duration.ofSeconds(seconds);
+      this.max = max;
+      this.actionField = actionField;
+      this.defaultAction = defaultAction;
+    }
+  }
+}

@@ -1,0 +1,47 @@
+package integrationregistry;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
+import java.util.Map;
+
+/** A release on disk with its public key, in the format that all SDKs share. */
+record StoredRelease(SignedRelease release, String key) {
+  private static final int FORMAT = 1;
+
+  static StoredRelease load(Path file) throws IOException {
+    Field content = Field.parse(Files.readString(file));
+    content.get("format").number(FORMAT, FORMAT);
+    var release = new SignedRelease(
+        content.get("body").required().text(),
+        content.get("key_id").required().text(),
+        content.get("signature").required().text(),
+        content.get("origin").required().text());
+    return new StoredRelease(release, content.get("keys").get(release.keyId()).text());
+  }
+
+  /** Replaces the file atomically. Only its owner can read it. */
+  void save(Path file) throws IOException {
+    byte[] content = Field.JSON.writeValueAsBytes(Map.of(
+        "format", FORMAT,
+        "origin", release.origin(),
+        "etag", release.etag(),
+        "key_id", release.keyId(),
+        "signature", release.signature(),
+        "keys", Map.of(release.keyId(), key),
+        "body", release.body()));
+    Path folder = file.toAbsolutePath().getParent();
+    if (!Files.isDirectory(folder)) {
+      Files.createDirectories(folder);
+    }
+    Path temporary = Files.createTempFile(folder, ".", ".tmp");
+    try {
+      Files.write(temporary, content, StandardOpenOption.WRITE, StandardOpenOption.SYNC);
+      Files.move(temporary, file, StandardCopyOption.ATOMIC_MOVE);
+    } finally {
+      Files.deleteIfExists(temporary);
+    }
+  }
+}

@@ -1,0 +1,73 @@
+package integrationregistry;
+
+import java.net.http.HttpHeaders;
+import java.net.http.HttpRequest;
+import java.util.HexFormat;
+import java.util.UUID;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/** Passes the tracing headers of an incoming request on to the calls that this thread makes, until it is closed. */
+public final class Tracing implements AutoCloseable {
+  // W3C Trace Context. Versions after 00 may add fields at the end.
+  private static final Pattern TRACEPARENT =
+      Pattern.compile("(?!ff|00.{54})[0-9a-f]{2}-(?!0{32})([0-9a-f]{32})-(?!0{16})[0-9a-f]{16}-([0-9a-f]{2})(-.*)?");
+  private static final Pattern PRINTABLE = Pattern.compile("[ -~]+");
+  private static final Tracing NONE = new Tracing(null, null, null, null);
+  private static final ThreadLocal<Tracing> CURRENT = ThreadLocal.withInitial(() -> NONE);
+
+  private final Tracing outer;
+  private final String requestId;
+  private final String traceId;
+  private final String tracestate;
+  private final boolean isSampled;
+
+  private Tracing(Tracing outer, String requestId, String traceparent, String tracestate) {
+    Matcher parent = TRACEPARENT.matcher(traceparent == null ? "" : traceparent.strip());
+    boolean isValid = parent.matches();
+    this.outer = outer;
+    this.requestId = printable(requestId);
+    this.tracestate = isValid ? printable(tracestate) : null;
+    traceId = isValid ? parent.group(1) : null;
+    isSampled = isValid && (Integer.parseInt(parent.group(2), 16) & 1) == 1;
+  }
+
+  /** Takes the values of X-Request-ID, traceparent and tracestate. Each may be null. */
+  public static Tracing open(String requestId, String traceparent, String tracestate) {
+    CURRENT.set(new Tracing(CURRENT.get(), requestId, traceparent, tracestate));
+    return CURRENT.get();
+  }
+
+  @Override
+  public void close() {
+    CURRENT.set(outer);
+  }
+
+  /** Adds the headers that the caller hasn't set. */
+  static void addHeaders(HttpRequest.Builder request, HttpHeaders existing, Settings.TracingHeaders settings) {
+    Tracing incoming = CURRENT.get();
+    if (settings.requestId() && existing.firstValue("X-Request-ID").isEmpty()) {
+      request.header("X-Request-ID", incoming.requestId == null ? UUID.randomUUID().toString() : incoming.requestId);
+    }
+    if (!settings.traceparent() || existing.firstValue("traceparent").isPresent()) {
+      return;
+    }
+    boolean isNew = incoming.traceId == null;
+    String trace = isNew ? randomHex() + randomHex() : incoming.traceId;
+    boolean isSampled =
+        isNew ? ThreadLocalRandom.current().nextDouble(100) < settings.samplingPercent() : incoming.isSampled;
+    request.header("traceparent", "00-" + trace + "-" + randomHex() + (isSampled ? "-01" : "-00"));
+    if (incoming.tracestate != null) {
+      request.setHeader("tracestate", incoming.tracestate);
+    }
+  }
+
+  private static String randomHex() {
+    return HexFormat.of().toHexDigits(ThreadLocalRandom.current().nextLong());
+  }
+
+  private static String printable(String value) {
+    return value != null && PRINTABLE.matcher(value).matches() ? value : null;
+  }
+}

@@ -1,0 +1,43 @@
+package integrationregistry;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+
+import integrationregistry.ProcessedEvents.Result;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.List;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.h2.jdbcx.JdbcDataSource;
+import org.junit.jupiter.api.Test;
+
+class KafkaEventsTest {
+  @Test
+  void aRedrivenRecordTakesEffectOnceAndIsResolvedOnlyAfterItSucceeded() throws SQLException {
+    var database = new JdbcDataSource();
+    database.setURL("jdbc:h2:mem:events");
+    var processed = new ProcessedEvents(database);
+    Integration integration = new OfflineRegistry().integration("orders");
+    var events = new KafkaEvents(integration, processed, "payers");
+    ProcessedEvents.Effect pay = connection -> connection.createStatement().execute("INSERT INTO payments VALUES (1)");
+    try (Connection observer = database.getConnection()) {
+      observer.createStatement().execute(processed.schema() + "; CREATE TABLE payments (id int)");
+      assertThrows(IllegalStateException.class, () -> events.processOnce(redriven(1), connection -> {
+        pay.run(connection);
+        throw new IllegalStateException();
+      }));
+      assertEquals(Result.DONE, events.processOnce(redriven(2), pay));
+      assertEquals(Result.DUPLICATE, events.processOnce(redriven(3), pay));
+      assertEquals(1, observer.createStatement().executeUpdate("DELETE FROM payments"));
+    }
+    assertEquals(List.of(2L, 3L), List.copyOf(integration.resolvedAttempts));
+    var withoutId = new ConsumerRecord<>("orders.events", 0, 4, "", "");
+    assertThrows(IllegalArgumentException.class, () -> events.processOnce(withoutId, pay));
+  }
+
+  private static ConsumerRecord<String, String> redriven(int attempt) {
+    var record = new ConsumerRecord<>("orders.events", 0, attempt, "", "");
+    record.headers().add("ce_id", "e-1".getBytes()).add("x-registry-attempt", String.valueOf(attempt).getBytes());
+    return record;
+  }
+}

@@ -1,0 +1,113 @@
+package integrationregistry.spring;
+
+import integrationregistry.LiveHttpClient;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.InterruptedIOException;
+import java.io.OutputStream;
+import java.net.URI;
+import java.net.http.HttpRequest;
+import java.net.http.HttpRequest.BodyPublishers;
+import java.net.http.HttpResponse.BodyHandlers;
+import java.util.Locale;
+import java.util.Set;
+import org.springframework.http.HttpHeaders;
+import org.springframework.http.HttpMethod;
+import org.springframework.http.HttpStatus;
+import org.springframework.http.HttpStatusCode;
+import org.springframework.http.client.AbstractClientHttpRequest;
+import org.springframework.http.client.ClientHttpRequest;
+import org.springframework.http.client.ClientHttpRequestFactory;
+import org.springframework.http.client.ClientHttpResponse;
+
+/**
+ * Sends Spring's requests through a {@link LiveHttpClient}. Relative URIs are resolved against the current endpoint.
+ * Bodies are kept in memory, so that a request can be repeated.
+ */
+public final class LiveRequestFactory implements ClientHttpRequestFactory {
+  private static final Set<String> RESTRICTED_HEADERS =
+      Set.of("connection", "content-length", "expect", "host", "upgrade");
+
+  private final LiveHttpClient client;
+
+  public LiveRequestFactory(LiveHttpClient client) {
+    this.client = client;
+  }
+
+  @Override
+  public ClientHttpRequest createRequest(URI uri, HttpMethod method) {
+    return new Request(uri.isAbsolute() ? uri : client.uri(uri.toString()), method);
+  }
+
+  private final class Request extends AbstractClientHttpRequest {
+    private final ByteArrayOutputStream body = new ByteArrayOutputStream();
+    private final URI uri;
+    private final HttpMethod method;
+
+    Request(URI uri, HttpMethod method) {
+      this.uri = uri;
+      this.method = method;
+    }
+
+    @Override
+    public URI getURI() {
+      return uri;
+    }
+
+    @Override
+    public HttpMethod getMethod() {
+      return method;
+    }
+
+    @Override
+    protected OutputStream getBodyInternal(HttpHeaders headers) {
+      return body;
+    }
+
+    @Override
+    protected ClientHttpResponse executeInternal(HttpHeaders headers) throws IOException {
+      var request = HttpRequest.newBuilder(uri).method(method.name(), BodyPublishers.ofByteArray(body.toByteArray()));
+      headers.forEach((name, values) -> {
+        if (!RESTRICTED_HEADERS.contains(name.toLowerCase(Locale.ROOT))) {
+          values.forEach(value -> request.header(name, value));
+        }
+      });
+      try {
+        var response = client.send(request.build(), BodyHandlers.ofByteArray());
+        var received = new HttpHeaders();
+        response.headers().map().forEach(received::addAll);
+        return new Response(response.statusCode(), received, new ByteArrayInputStream(response.body()));
+      } catch (InterruptedException e) {
+        Thread.currentThread().interrupt();
+        throw new InterruptedIOException("the request was interrupted");
+      }
+    }
+  }
+
+  private record Response(int status, HttpHeaders headers, InputStream body) implements ClientHttpResponse {
+    @Override
+    public HttpStatusCode getStatusCode() {
+      return HttpStatusCode.valueOf(status);
+    }
+
+    @Override
+    public String getStatusText() {
+      return getStatusCode() instanceof HttpStatus known ? known.getReasonPhrase() : "";
+    }
+
+    @Override
+    public HttpHeaders getHeaders() {
+      return headers;
+    }
+
+    @Override
+    public InputStream getBody() {
+      return body;
+    }
+
+    @Override
+    public void close() {}
+  }
+}

@@ -1,0 +1,247 @@
+package integrationregistry;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import integrationregistry.spring.RegistryAutoConfiguration;
+import integrationregistry.spring.RegistryCustomizer;
+import integrationregistry.spring.RestClients;
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.io.InputStreamReader;
+import java.net.InetSocketAddress;
+import java.net.ProxySelector;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest.BodyPublishers;
+import java.net.http.HttpResponse.BodyHandlers;
+import java.nio.charset.StandardCharsets;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.atomic.AtomicLong;
+import org.springframework.beans.BeansException;
+import org.springframework.boot.ssl.DefaultSslBundleRegistry;
+import org.springframework.boot.ssl.SslBundle;
+import org.springframework.boot.ssl.SslBundles;
+import org.springframework.boot.ssl.pem.PemSslStoreBundle;
+import org.springframework.boot.ssl.pem.PemSslStoreDetails;
+import org.springframework.context.annotation.AnnotationConfigApplicationContext;
+import org.springframework.core.env.MapPropertySource;
+import org.springframework.http.HttpMethod;
+import org.springframework.jdbc.datasource.SingleConnectionDataSource;
+import org.springframework.web.client.ResourceAccessException;
+import org.springframework.web.client.RestClient;
+
+/**
+ * Connects the SDK to the line protocol of sdk/contract. The starter creates the registry. The option {@code face}
+ * chooses how calls are made: sync, async or spring.
+ */
+public final class Harness {
+  private static final String JDBC_URL = System.getenv("CONTRACT_JDBC_URL");
+  private static final String CAN =
+      "public_keys credentials context clock parallel proxy tls files listeners problems resolved rollouts";
+
+  private final AtomicLong skippedMs = new AtomicLong();
+  private final List<List<Long>> changes = new CopyOnWriteArrayList<>();
+  private AnnotationConfigApplicationContext context;
+  private SingleConnectionDataSource database;
+  private Integration integration;
+  private LiveHttpClient client;
+  private String face;
+
+  public static void main(String[] arguments) throws Exception {
+    say(Map.of("sdk", Remote.SDK, "can", (JDBC_URL == null ? CAN : CAN + " events forget").split(" ")));
+    var slots = new HashMap<Integer, Harness>();
+    var lines = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
+    for (String line = lines.readLine(); line != null; line = lines.readLine()) {
+      JsonNode command = Field.JSON.readTree(line);
+      int slot = command.path("slot").asInt();
+      Harness harness = slots.computeIfAbsent(slot, key -> new Harness());
+      Threads.WORKERS.execute(() -> {
+        try {
+          say(Map.of("slot", slot, "ok", harness.run(command)));
+        } catch (Exception e) {
+          e.printStackTrace();
+          say(Map.of("slot", slot, "failed", e.toString()));
+        }
+      });
+    }
+  }
+
+  private static void say(Object response) {
+    System.out.println(Field.JSON.valueToTree(response).toString());
+  }
+
+  private synchronized Object run(JsonNode command) throws Exception {
+    return switch (command.path("do").asText()) {
+      case "start" -> start(command);
+      case "stop" -> stop();
+      case "call" -> call(command);
+      case "state" -> state();
+      case "process" -> process(command);
+      case "skip" -> {
+        skippedMs.addAndGet(command.path("seconds").asLong() * 1_000);
+        ((LiveRegistry) context.getBean(Registry.class)).pollIfDue();
+        yield Map.of();
+      }
+      case "resolved" -> {
+        integration.resolved(command.path("attempt").textValue());
+        yield Map.of();
+      }
+      default -> throw new IllegalArgumentException("unknown command");
+    };
+  }
+
+  private Object start(JsonNode command) {
+    stop();
+    try {
+      context = newContext(command);
+    } catch (BeansException e) {
+      return Map.of("invalid", e.getMostSpecificCause().getMessage());
+    }
+    face = command.path("face").asText("sync");
+    integration = context.getBean(Registry.class).integration(command.path("integration").asText());
+    changes.clear();
+    integration.onChange((previous, current) -> {
+      throw new IllegalStateException("a listener that fails");
+    });
+    integration.onChange((previous, current) -> changes.add(List.of(previous.release(), current.release())));
+    client = integration.http("payments-api");
+    if (command.has("credentials")) {
+      Iterator<JsonNode> tokens = command.path("credentials").elements();
+      client = client.withCredentials(() -> tokens.next().asText());
+    }
+    if (command.has("provider_proxy")) {
+      client = client.withConnections(through(command.path("provider_proxy")));
+    }
+    if (command.has("tls")) {
+      client = client.withConnections(HttpClient.newBuilder().sslContext(bundle(command).createSslContext()));
+    }
+    return Map.of();
+  }
+
+  private AnnotationConfigApplicationContext newContext(JsonNode command) {
+    var created = new AnnotationConfigApplicationContext();
+    var properties = new HashMap<String, Object>();
+    for (String name : List.of("url", "token", "token_file", "cache_dir", "bootstrap_dir", "instance")) {
+      properties.put("registry." + name.replace('_', '-'), command.path(name).textValue());
+    }
+    properties.put("registry.start-timeout", command.path("wait_s").asInt(3) + "s");
+    for (var key : command.path("public_keys").properties()) {
+      properties.put("registry.public-keys." + key.getKey(), key.getValue().asText());
+    }
+    if (command.has("tls")) {
+      properties.put("registry.ssl-bundle", "private");
+      created.registerBean(SslBundles.class, () -> new DefaultSslBundleRegistry("private", bundle(command)));
+    }
+    created.getEnvironment().getPropertySources().addFirst(new MapPropertySource("command", properties));
+    created.registerBean(RegistryCustomizer.class, () -> builder -> {
+      if (command.has("registry_proxy")) {
+        builder.connections(through(command.path("registry_proxy")));
+      }
+      if (command.path("clock").asBoolean()) {
+        builder.clockMs = skippedMs::get;
+      }
+    });
+    created.register(RegistryAutoConfiguration.class);
+    created.refresh();
+    return created;
+  }
+
+  private static HttpClient.Builder through(JsonNode proxy) {
+    URI uri = URI.create(proxy.asText());
+    return HttpClient.newBuilder().proxy(ProxySelector.of(new InetSocketAddress(uri.getHost(), uri.getPort())));
+  }
+
+  private static SslBundle bundle(JsonNode command) {
+    var trusted = PemSslStoreDetails.forCertificate("file:" + command.at("/tls/certificate").asText());
+    var own = trusted.withPrivateKey("file:" + command.at("/tls/key").asText());
+    return SslBundle.of(new PemSslStoreBundle(own, trusted));
+  }
+
+  private Object stop() {
+    if (context != null) {
+      context.close();
+    }
+    if (database != null) {
+      database.destroy();
+      database = null;
+    }
+    return Map.of();
+  }
+
+  private Object state() {
+    return Field.JSON.createObjectNode()
+        .put("release", integration.hasSettings() ? integration.settings().release() : null)
+        .putPOJO("changes", changes)
+        .putPOJO("breakers", Map.of("payments-api", integration.breakerState("payments-api").name().toLowerCase()));
+  }
+
+  private Object call(JsonNode command) throws InterruptedException {
+    JsonNode incoming = command.path("context");
+    var tracing = Tracing.open(incoming.path("request_id").textValue(), incoming.path("traceparent").textValue(), null);
+    try (tracing) {
+      return Map.of("status", send(command.get("method").asText(), command.get("path").asText(), command));
+    } catch (IOException | NoSettingsException e) {
+      return failure(e);
+    } catch (ExecutionException | ResourceAccessException e) {
+      return failure(e.getCause());
+    }
+  }
+
+  private int send(String method, String path, JsonNode command)
+      throws IOException, InterruptedException, ExecutionException {
+    var headers = command.path("headers").properties();
+    if (face.equals("spring")) {
+      RestClient rest = context.getBean(RestClients.class).builder(client).build();
+      var request = rest.method(HttpMethod.valueOf(method)).uri(path);
+      headers.forEach(header -> request.header(header.getKey(), header.getValue().asText()));
+      return request.exchange((sent, response) -> response.getStatusCode().value());
+    }
+    var request = client.request(path).method(method, BodyPublishers.noBody());
+    headers.forEach(header -> request.header(header.getKey(), header.getValue().asText()));
+    return face.equals("async")
+        ? client.sendAsync(request.build(), BodyHandlers.ofString()).get().statusCode()
+        : client.send(request.build(), BodyHandlers.ofString()).statusCode();
+  }
+
+  private static Object failure(Throwable error) {
+    String kind = switch (error.getClass().getSimpleName()) {
+      case "CircuitOpenException" -> "circuit_open";
+      case "LimitReachedException" -> "limit_reached";
+      case "NoSettingsException" -> "no_settings";
+      case "HttpTimeoutException", "HttpConnectTimeoutException" -> "timeout";
+      default -> error instanceof IOException ? "network" : "unexpected";
+    };
+    return Map.of("error", kind, "message", error.toString());
+  }
+
+  private Object process(JsonNode command) throws SQLException {
+    if (database == null) {
+      database = new SingleConnectionDataSource(JDBC_URL, true);
+    }
+    var events = new ProcessedEvents(database, "pg_temp.processed_events");
+    database.getConnection().createStatement().execute(events.schema());
+    if (command.has("window_s")) {
+      events.forget(Duration.ofSeconds(command.get("window_s").asLong()));
+    }
+    try {
+      var result = events.processOnce(command.get("event_id").asText(), command.get("group").asText(), connection -> {
+        if (command.has("fail")) {
+          throw new SQLException("asked to fail");
+        }
+        if (command.has("roll_back")) {
+          connection.rollback();
+        }
+      });
+      return Map.of("result", result.name().toLowerCase(Locale.ROOT));
+    } catch (SQLException e) {
+      return Map.of("result", "failed");
+    }
+  }
+}

@@ -1,0 +1,82 @@
+"""The SDK for Java passes the contract suite, and works as its page says. Building it runs its own tests."""
+
+from dataclasses import replace
+from pathlib import Path
+from urllib.parse import urlencode
+
+import pytest
+from django.db import connection
+from sdk_contract.cases import CASES, Case
+from sdk_contract.provider import Provider
+from sdk_contract.registry import TOKEN, Registry
+
+from server.demo_clients.runtimes import SMALL_JVM, java_classpath
+from tests.sdk.languages import examples, output, problems, require_java
+
+pytestmark = pytest.mark.long
+APPLICATION = """
+import integrationregistry.*;
+import integrationregistry.spring.RestClients;
+import java.net.http.HttpRequest.BodyPublishers;
+import java.net.http.HttpResponse.BodyHandlers;
+import java.util.Map;
+import org.springframework.boot.SpringApplication;
+import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
+import org.springframework.context.annotation.Bean;
+import org.springframework.web.client.RestClient;
+
+@EnableAutoConfiguration
+public class Example {
+  public static void main(String[] arguments) throws Exception {
+    try (var context = SpringApplication.run(Example.class, "--spring.main.banner-mode=off")) {
+      var request = context.getBean(RestClient.class).post().uri("/payments").body(Map.of("orderId", "ord_1"));
+      System.out.println(request.retrieve().body(Map.class));
+    }
+    String url = System.getenv("REGISTRY_URL"), token = System.getenv("REGISTRY_TOKEN");
+    %s
+  }
+  %s
+}
+"""
+
+
+@pytest.fixture(scope="module")
+def java() -> list[str]:
+    require_java()
+    return ["java", *SMALL_JVM, "-cp", java_classpath("spring-boot-starter")]
+
+
+def jdbc_url() -> str:
+    connection.ensure_connection()
+    database = connection.connection.info
+    host, options = database.host, {"user": database.user, "password": database.password}
+    if host.startswith("/"):
+        options["socketFactory"] = "org.newsclub.net.unix.AFUNIXSocketFactory$FactoryArg"
+        host, options["socketFactoryArg"] = "localhost", f"{host}/.s.PGSQL.{database.port}"
+    return f"jdbc:postgresql://{host}:{database.port}/{database.dbname}?{urlencode(options)}"
+
+
+def through(face: str, case: Case) -> Case:
+    return replace(
+        case, name=f"{face}: {case.name}", run=lambda bench: case.run(replace(bench, options={"face": face}))
+    )
+
+
+def test_it_passes_every_case_with_send_and_the_calls_also_with_send_async_and_rest_client(
+    java: list[str], db: None, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setenv("CONTRACT_JDBC_URL", jdbc_url())
+    # Cases that don't depend on the speed of a new JVM come first.
+    cases = sorted(CASES, key=lambda each: each.about not in ("events", "rollouts"))
+    cases += [through(face, each) for face in ("async", "spring") for each in CASES if each.about == "calls"]
+    assert problems([*java, "integrationregistry.Harness"], cases) == []
+
+
+def test_the_examples_run_with_and_without_spring_boot(java: list[str], tmp_path: Path) -> None:
+    (tmp_path / "Example.java").write_text(APPLICATION % tuple(examples("java", "java")[:2]))
+    with Registry() as registry, Provider() as provider:
+        registry.publish(1, endpoint=provider.url)
+        provider.will(500, 201, 500, 201)
+        variables = {"REGISTRY_URL": registry.url, "REGISTRY_TOKEN": TOKEN, "REGISTRY_START_TIMEOUT": "60s"}
+        assert output([*java, "Example.java"], tmp_path, **variables) == '{ok=true}\n{"ok": true}\n'
+    assert [(each.path, each.body) for each in provider.seen] == [("/payments", b'{"orderId":"ord_1"}')] * 4
