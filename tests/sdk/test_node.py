@@ -33,10 +33,8 @@ def test_its_types_and_its_own_tests_pass() -> None:
     assert "fail 0" in output(["npm", "test"], SDK)
 
 
-@pytest.mark.parametrize("source", [str(SDK), f"git+{PROJECT.as_uri()}"], ids=["folder", "git"])
+@pytest.mark.parametrize("source", [str(SDK), str(PROJECT)], ids=["its folder", "the root, as from git"])
 def test_the_first_example_runs_with_the_installed_package(source: str, tmp_path: Path) -> None:
-    if source.startswith("git+") and not (PROJECT / ".git").exists():
-        pytest.skip("this is not a git checkout")
     (tmp_path / "package.json").write_text("{}")
     output(["npm", "install", "--install-links", "--offline", *QUIETLY, source], tmp_path)
     (tmp_path / "example.mjs").write_text(examples("node", "js")[0])
