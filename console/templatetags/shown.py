@@ -257,13 +257,13 @@ def code(text: str | None, language: str = "json") -> SafeString:
 def stated(value: Any, unit: str = "") -> str | SafeString:
     """Show a value of the record with its unit, or the placeholder for a missing value."""
     if value is None or value == "" or value == ():
-        return not_stated()
+        return NOT_STATED
     if isinstance(value, bool):
         return "Yes" if value else "No"
     if isinstance(value, tuple):
         return ", ".join(str(each) for each in value)
     text = f"{value:,}" if isinstance(value, int) else str(value)
-    return format_html("{}\N{NO-BREAK SPACE}{}", text, unit) if unit else text
+    return f"{text}\N{NO-BREAK SPACE}{unit}" if unit else text
 
 
 @register.filter

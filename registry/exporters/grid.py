@@ -238,8 +238,9 @@ class Grid:
 
     def _settle_column(self, name: str, x: float) -> None:
         column = self.columns[name]
+        width = column.width
         for key, node in column.nodes.items():
             first, last = column.run(key)
             y = self.top(first)
             height = self.top(last) + self.heights[last] - y
-            self.boxes[key] = Box(node, x, y, column.width, height)
+            self.boxes[key] = Box(node, x, y, width, height)

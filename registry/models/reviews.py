@@ -335,7 +335,7 @@ class Review(models.Model):
     @property
     def record(self) -> DesignRecord:
         """The document under review as a DesignRecord."""
-        return documents.parse(upgrade(self.document, stored_as=self.format))
+        return documents.parse_stored(upgrade(self.document, stored_as=self.format))
 
 
 class SignOff(models.Model):

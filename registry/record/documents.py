@@ -26,6 +26,7 @@ __all__ = [
     "json_schema",
     "parse",
     "parse_section",
+    "parse_stored",
     "section_hashes",
     "with_value",
 ]
@@ -42,15 +43,20 @@ def parse(document: Mapping[str, Any], *, most_problems: int = MAX_PROBLEMS) -> 
         raise InvalidRecord(
             [Problem("", "is not a design record", f"Write sections such as {', '.join(SECTIONS[:3])}.")]
         )
-    try:
-        record = DesignRecord.model_validate(upgrade(dict(document)))
-    except ValidationError as error:
-        raise InvalidRecord(_problems(error, document, most_problems)) from None
+    record = parse_stored(document, most_problems=most_problems)
     size = len(canonical_bytes(dump(record)))
     if size > MAX_DOCUMENT_SIZE:
         message = f"is {size:,} bytes long; the limit is {MAX_DOCUMENT_SIZE:,}"
         raise InvalidRecord([Problem("", message, "Move large examples out of the record.")])
     return record
+
+
+def parse_stored(document: Mapping[str, Any], *, most_problems: int = MAX_PROBLEMS) -> DesignRecord:
+    """Parse a document whose size was checked when it was saved. That check takes longer than parsing."""
+    try:
+        return DesignRecord.model_validate(upgrade(dict(document)))
+    except ValidationError as error:
+        raise InvalidRecord(_problems(error, document, most_problems)) from None
 
 
 def with_value(record: DesignRecord, pointer: str, value: Any) -> DesignRecord:
