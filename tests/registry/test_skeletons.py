@@ -27,7 +27,7 @@ COMMON = {
 
 
 def test_there_is_a_template_for_each_kind_of_integration() -> None:
-    assert NAMES == ["rest", "grpc", "graphql", "events", "bidirectional", "websocket", "files"]
+    assert NAMES == ["rest", "grpc", "graphql", "events", "bidirectional", "websocket", "files", "complete"]
     assert template("rest") is TEMPLATES[0]
     assert template("nothing") is None
 
@@ -51,7 +51,11 @@ def test_what_must_be_filled_in_is_known(name: str) -> None:
         for field in ("consumer", "provider")
     }
     topics = {f"topics[{each['name']}].producer" for each in document.get("topics", [])}
-    assert errors == COMMON | contracts | topics
+    routes = document["monitoring"].get("alert_routes", [])
+    rows = {f"monitoring.alert_routes[{each['condition']} by {each['channel']}].target" for each in routes}
+    if name == "complete":
+        rows |= {f"contracts[orders-to-stock-api].operations[#1].{field}" for field in ("name", "path")}
+    assert errors == COMMON | contracts | topics | rows
 
 
 def test_names_in_a_template_follow_the_integration() -> None:

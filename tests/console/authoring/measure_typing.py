@@ -1,15 +1,18 @@
-"""Writes records of the demo again in the editor's forms, starting from a template, and prints what that takes. Not
-part of the suite: `make test ARGS="-n0 -s tests/console/authoring/measure_typing.py"`.
+"""Writes the whole Integration Design Document and records of the demo in the editor, and prints what that takes.
+Not part of the suite: `make test ARGS="-n0 -s tests/console/authoring/measure_typing.py"`.
 """
 
 import re
 from collections import Counter
+from pathlib import Path
 
 import pytest
+import yaml
 
+from registry import skeletons
 from registry.models import Integration, Person
 from registry.record import SECTIONS
-from registry.services.authoring import revisions
+from registry.services.authoring import integrations, revisions
 from tests import states
 from tests.console.browsing import browse, form
 
@@ -54,10 +57,31 @@ def write_section(client, slug, section, counts):
     counts["pages"] += 1
 
 
-@pytest.mark.parametrize(("slug", "template"), [("orders-to-payments", "rest"), ("orders-to-stock", "bidirectional")])
+def answered(fixed, answers):
+    if not isinstance(answers, dict):
+        return answers
+    is_list = isinstance(next(iter(answers)), int)
+    before = dict(enumerate(fixed or ())) if is_list else fixed or {}
+    after = before | {key: answered(before.get(key), each) for key, each in answers.items()}
+    return list(after.values()) if is_list else after
+
+
+@pytest.mark.parametrize(
+    ("slug", "template"),
+    [
+        ("whole", "complete"),
+        ("whole", "bidirectional"),
+        ("orders-to-payments", "rest"),
+        ("orders-to-stock", "bidirectional"),
+    ],
+)
 def test_a_record_is_written_again(db, slug, template):
     states.restore_demo()
-    ann, model = Person.objects.get(username="ann"), Integration.objects.get(slug=slug)
+    ann, complete = Person.objects.get(username="ann"), skeletons.template("complete")
+    assert complete
+    whole = answered(complete.document("again"), yaml.safe_load(Path(__file__).with_name("answers.yaml").read_text()))
+    integrations.create(name="Whole", slug="whole", document=whole, by=ann)
+    model = Integration.objects.get(slug=slug)
     assert model.current is not None
     draft = model.current if model.current.state == "draft" else revisions.start_draft(model, by=ann)
     client, counts = browse(ann), Counter(pages=1)
@@ -66,4 +90,4 @@ def test_a_record_is_written_again(db, slug, template):
         write_section(client, slug, section, counts)
     assert Integration.objects.values_list("current__document", flat=True).get(slug="again") == draft.document
     seconds = (counts["keys"] + counts["rows"]) * KEY_SECONDS + (counts["fields"] + counts["rows"]) * STEP_SECONDS
-    print(f"\n| {slug}: {dict(counts)}, about {seconds / 60:.0f} minutes")
+    print(f"\n| {slug} from {template}: {dict(counts)}, about {seconds / 60:.0f} minutes")
