@@ -5,16 +5,17 @@ from dataclasses import dataclass
 from typing import Any
 
 from django.contrib import messages
-from django.db.models import Count, OuterRef, QuerySet, Subquery
+from django.db.models import Count, OuterRef, QuerySet
 from django.http import Http404, HttpRequest, HttpResponse, QueryDict
 from django.shortcuts import redirect, render
 from django.urls import reverse
 
+from console.authoring.integrations import COUNTED_UP_TO
 from console.listings import INTEGRATIONS, MAX_CURSOR_LENGTH, ListQuery, plain
 from console.people import signed_in
 from registry import permissions, scoping
 from registry.errors import Invalid
-from registry.models import Integration, Person, Tag, Tagging, keyset
+from registry.models import Integration, Person, Tag, Tagging, counted, keyset
 from registry.record.findings import Problem
 from registry.services.authoring import labels
 from registry.services.authoring.labels import MAX_AT_ONCE, Outcome
@@ -73,10 +74,10 @@ def label(request: HttpRequest) -> HttpResponse:
 
 def tags(request: HttpRequest) -> HttpResponse:
     """List all tags, each with its number of integrations."""
-    uses = Tagging.objects.filter(tag=OuterRef("pk")).order_by().values("tag").annotate(count=Count("pk"))
-    found = Tag.objects.in_use().annotate(count=Subquery(uses.values("count")))
+    uses = Tagging.objects.filter(tag=OuterRef("pk")).order_by("integration").values("integration")
+    found = Tag.objects.in_use().annotate(count=counted(uses, up_to=COUNTED_UP_TO))
     page = keyset(found, order="slug", cursor=plain(request.GET.get("cursor", ""), max_length=MAX_CURSOR_LENGTH))
-    return render(request, "console/lists/tags.html", {"page": page})
+    return render(request, "console/lists/tags.html", {"page": page, "counted_up_to": COUNTED_UP_TO})
 
 
 def _keys(given: QueryDict, asked: ListQuery, by: Person) -> list[int]:

@@ -31,7 +31,10 @@ class WebhookForm(forms.Form):
         help_text="Only send the events of this team's integrations.",
     )
     kinds = forms.MultipleChoiceField(
-        choices=list(KINDS.items()), required=False, widget=forms.CheckboxSelectMultiple, label="Events"
+        choices=list(KINDS.items()),
+        error_messages={"required": "Choose at least one event."},
+        widget=forms.CheckboxSelectMultiple,
+        label="Events",
     )
     is_active = forms.BooleanField(required=False, initial=True, label="In use")
 

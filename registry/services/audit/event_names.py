@@ -19,7 +19,7 @@ WORDS: dict[str, str] = {
     "review.password_refused": "Wrong password when signing",
     "review.changes_requested": "Changes requested",
     "review.withdrawn": "Review withdrawn",
-    "review.reminded": "Review overdue",
+    "review.reminded": "Review reminder sent",
     "review.escalated": "Review past its due date",
     "thread.opened": "Comment thread opened",
     "thread.answered": "Comment thread replied to",
