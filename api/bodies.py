@@ -28,7 +28,7 @@ JSON: Mapping[str, Format] = {"application/json": "json"}
 JSON_OR_YAML: Mapping[str, Format] = {**JSON, "application/yaml": "yaml", "application/x-yaml": "yaml"}
 
 
-def data(request: Request, types: Mapping[str, Format] = JSON) -> dict[str, Any]:
+def data(request: Request, types: Mapping[str, Format] = JSON, *, max_size: int = MAX_BODY_SIZE) -> dict[str, Any]:
     """Return the object in the body. Refuse other media types, too large bodies, unreadable text and other
     JSON values.
     """
@@ -37,7 +37,7 @@ def data(request: Request, types: Mapping[str, Format] = JSON) -> dict[str, Any]
     if format is None:
         raise Refused("unsupported-type", fix=f"Set the header Content-Type to {' or '.join(list(types)[:2])}.")
     try:
-        found = parse_untrusted(in_utf8(plain, content(plain)), format, max_bytes=MAX_BODY_SIZE)
+        found = parse_untrusted(in_utf8(plain, content(plain, max_size)), format, max_bytes=max_size)
     except InvalidRecord as unreadable:
         raise Refused("malformed", "The body cannot be read.", errors=unreadable.problems) from None
     if not isinstance(found, dict):
@@ -45,24 +45,25 @@ def data(request: Request, types: Mapping[str, Format] = JSON) -> dict[str, Any]
     return found
 
 
-def shaped(request: Request, shape: type[Shape]) -> Shape:
+def shaped(request: Request, shape: type[Shape], *, max_size: int = MAX_BODY_SIZE) -> Shape:
     """Return the body as `shape`. Refuse invalid values, with an error for each field."""
     try:
-        return shape.model_validate(data(request))
+        return shape.model_validate(data(request, max_size=max_size))
     except ValidationError as error:
         found = error.errors(include_url=False, include_input=False, include_context=False)
         problems = [Problem(".".join(map(str, each["loc"])), _words(each["msg"]), _mend(shape)) for each in found[:100]]
         raise Refused("invalid", errors=problems) from None
 
 
-def content(request: HttpRequest) -> bytes:
+def content(request: HttpRequest, max_size: int = MAX_BODY_SIZE) -> bytes:
     """Return the body's bytes. Refuse a body that is too large."""
     try:
-        body = request.body
+        # Django's own limit applies to `body`, but not to `read`.
+        body = request.body if max_size <= MAX_BODY_SIZE else request.read(max_size + 1)
     except RequestDataTooBig:
         body = b" " * (MAX_BODY_SIZE + 1)
-    if len(body) > MAX_BODY_SIZE:
-        raise Refused("too-large", f"The body is larger than {MAX_BODY_SIZE:,} bytes.")
+    if len(body) > max_size:
+        raise Refused("too-large", f"The body is larger than {max_size:,} bytes.")
     return body
 
 

@@ -3,7 +3,17 @@
 from django.urls import path, register_converter
 
 from api import converters, openapi, problems, review, search
-from api.authoring import exports, findings, imports, records, schemas
+from api.authoring import (
+    descriptions,
+    exports,
+    findings,
+    followed_sources,
+    imports,
+    landscape_imports,
+    plans,
+    records,
+    schemas,
+)
 from api.catalogue import entries, topics
 from api.dead_letters import letters
 from api.live import instances, ofrep, release_checks, releases, renderings, signed_settings, spring, xds
@@ -44,6 +54,11 @@ urlpatterns = [
     path(f"{REVISION}/restore", records.RevisionRestore.as_view(), name="api-restore"),
     path(f"{ONE}/exports/<name:name>", exports.Export.as_view(), name="api-export"),
     path(f"{ONE}/diff", records.Diff.as_view(), name="api-diff"),
+    path(f"{ONE}/descriptions", descriptions.DescriptionList.as_view(), name="api-descriptions"),
+    path(f"{ONE}/descriptions/<name:name>", descriptions.OneDescription.as_view(), name="api-description"),
+    path(f"{ONE}/sources", followed_sources.FollowedSourceList.as_view(), name="api-followed-sources"),
+    path(f"{ONE}/sources/<int:key>", followed_sources.OneFollowedSource.as_view(), name="api-followed-source"),
+    path(f"{ONE}/sources/<int:key>/read", followed_sources.ReadFollowedSource.as_view(), name="api-read-source"),
     path(f"{ONE}/reviews", records.ReviewList.as_view(), name="api-reviews"),
     path(f"{ONE}/releases", releases.ReleaseList.as_view(), name="api-releases"),
     path(f"{ONE}/releases/roll-back", releases.RollBack.as_view(), name="api-roll-back"),
@@ -80,6 +95,9 @@ urlpatterns = [
     path("api/v1/findings", findings.LandscapeFindings.as_view(), name="api-landscape-findings"),
     path("api/v1/search", search.Search.as_view(), name="api-search"),
     path("api/v1/import", imports.Import.as_view(), name="api-import"),
+    path("api/v1/import/landscape", landscape_imports.LandscapeImport.as_view(), name="api-landscape-import"),
+    path("api/v1/plan", plans.Plan.as_view(), name="api-plan"),
+    path("api/v1/apply", plans.Apply.as_view(), name="api-apply"),
     path("api/v1/systems", entries.SystemList.as_view(), name="api-systems"),
     path("api/v1/teams", entries.TeamList.as_view(), name="api-teams"),
     path("api/v1/topics", topics.TopicList.as_view(), name="api-topics"),

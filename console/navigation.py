@@ -99,6 +99,7 @@ SETTINGS = (
 )
 NEW: tuple[tuple[Page, Callable[[Person], bool]], ...] = (
     (Page("New integration", "integration-new", words="create add import"), permissions.may_edit),
+    (Page("Import a landscape", "landscape-import", words="csv excel backstage"), permissions.may_import_landscape),
     (Page("New system", "system-new", words="create add"), permissions.may_add_system),
     (Page("New team", "team-new", words="create add"), permissions.may_manage_catalog),
     (Page("New environment", "environment-new", words="create add"), permissions.may_manage_catalog),

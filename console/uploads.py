@@ -1,33 +1,76 @@
-"""Receives uploaded files in memory, up to the maximum size of an import."""
+"""Receives uploaded files in memory with their folders, up to the limits of an import."""
+
+from typing import Any
 
 from django.core.files.uploadedfile import SimpleUploadedFile
-from django.core.files.uploadhandler import FileUploadHandler, SkipFile
+from django.core.files.uploadhandler import FileUploadHandler, SkipFile, StopUpload
 from django.http import HttpRequest
+from django.http.multipartparser import MultiPartParser
 
-from registry.importers import MAX_FILE_SIZE
+from registry.errors import Invalid
+from registry.importers import MAX_FILE_SIZE, archives
+from registry.record.findings import Problem
+from registry.services.authoring import uploads
 
-_TOO_LARGE = "console.too_large_file"
+_EXCEEDED = "console.exceeded_upload_limit"
 
 
 class Bounded(FileUploadHandler):
-    """Discards a file that is too large without storing it, and remembers its name."""
+    """Parses forms with files. It replaces Django's parser, which drops the folders from their names."""
 
-    def new_file(self, *arguments: object, **options: object) -> None:
-        super().new_file(*arguments, **options)  # type: ignore[arg-type]
+    def handle_raw_input(
+        self, input_data: Any, META: Any, content_length: int, boundary: Any, encoding: str | None = None
+    ) -> Any:
+        return _ParserWithFolders(META, input_data, [_Receiver(self.request)], encoding).parse()
+
+
+class _ParserWithFolders(MultiPartParser):
+    def sanitize_file_name(self, file_name: str) -> str | None:
+        return archives.clean_path(file_name) or None
+
+
+class _File(SimpleUploadedFile):
+    path = ""
+
+
+class _Receiver(FileUploadHandler):
+    """Discards the rest of a request that exceeds a limit, and remembers why."""
+
+    count = size = 0
+
+    def new_file(self, *arguments: Any, **options: Any) -> None:
+        super().new_file(*arguments, **options)
         self.received = bytearray()
+        self.count += 1
+        if self.count > archives.MAX_FILES:
+            self.stop(f"is one of more than {archives.MAX_FILES:,} files")
+        if archives.is_clutter(self.file_name or ""):
+            raise SkipFile
 
     def receive_data_chunk(self, raw_data: bytes, start: int) -> None:
         self.received += raw_data
-        if len(self.received) > MAX_FILE_SIZE:
-            self.received.clear()
-            if self.request is not None:
-                self.request.META[_TOO_LARGE] = self.file_name
-            raise SkipFile
+        self.size += len(raw_data)
+        if self.size > MAX_FILE_SIZE:
+            self.stop(f"is larger than {MAX_FILE_SIZE:,} bytes" + (" with the other files" if self.count > 1 else ""))
 
     def file_complete(self, file_size: int) -> SimpleUploadedFile:
-        return SimpleUploadedFile(self.file_name or "file", bytes(self.received), self.content_type or "")
+        file = _File("file", bytes(self.received))
+        file.path = self.file_name or "file"
+        return file
+
+    def stop(self, message: str) -> None:
+        if self.request is not None:
+            self.request.META[_EXCEEDED] = Problem(self.file_name or "", message, "Leave out what is not needed.")
+        raise StopUpload
 
 
-def too_large_file(request: HttpRequest) -> str:
-    """Return the name of a file that was discarded because of its size, or an empty string."""
-    return str(request.META.get(_TOO_LARGE, ""))
+def uploaded(request: HttpRequest) -> tuple[str, bytes] | None:
+    """Return the name and content of the uploaded file, or of a zip archive of several. Raises Invalid."""
+    files = [(each.path, each.read()) for each in request.FILES.getlist("file") if isinstance(each, _File)]
+    if _EXCEEDED in request.META:
+        raise Invalid([request.META[_EXCEEDED]])
+    if len(files) < 2:
+        return files[0] if files else None
+    folders = {path.partition("/")[0] for path, _ in files}
+    with uploads.as_invalid():
+        return folders.pop() if len(folders) == 1 else f"{len(files):,} files", archives.packed(files)

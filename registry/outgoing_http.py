@@ -1,8 +1,10 @@
 """Sends HTTP requests to URLs entered by users. Internal addresses are blocked, whatever a host name resolves to."""
 
 import ipaddress
+import math
 import socket
 import ssl
+import time
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
 from typing import Any
@@ -68,10 +70,12 @@ def send(
     allowed: Iterable[Network] = (),
     timeout_s: float | None = None,
     tls: ssl.SSLContext | None = None,
+    max_size: int = MAX_ANSWER_SIZE,
+    ends_at: float = math.inf,
 ) -> Answer:
     """Send a request. Doesn't follow redirects, and only connects to public addresses or to `allowed` networks.
 
-    Raises Refused or Failed.
+    Raises Refused or Failed, also if the body still arrives at the monotonic time `ends_at`.
     """
     backend = _Guarded(tuple(allowed))
     timeout = dict.fromkeys(("connect", "read", "write", "pool"), timeout_s or TIMEOUT_S)
@@ -81,7 +85,11 @@ def send(
                 method, url, headers=list(headers.items()), content=body, extensions={"timeout": timeout}
             ) as response:
                 asked_for = [value for name, value in response.headers if name.lower() == b"retry-after"]
-                return Answer(response.status, _some(response.iter_stream()), b"".join(asked_for).decode("latin-1"))
+                return Answer(
+                    response.status,
+                    _some(response.iter_stream(), max_size, ends_at),
+                    b"".join(asked_for).decode("latin-1"),
+                )
         except Refused:
             raise
         except (httpcore.NetworkError, httpcore.TimeoutException, httpcore.ProtocolError, OSError, ValueError) as why:
@@ -163,11 +171,13 @@ def _is_literal_in(host: str, allowed: Iterable[Network]) -> bool:
     return any(place.version == each.version and place in each for each in allowed)
 
 
-def _some(chunks: Iterable[bytes]) -> bytes:
+def _some(chunks: Iterable[bytes], max_size: int, ends_at: float) -> bytes:
     """Return the beginning of a response. The rest isn't read."""
-    kept = b""
+    kept = bytearray()
     for chunk in chunks:
         kept += chunk
-        if len(kept) >= MAX_ANSWER_SIZE:
+        if len(kept) >= max_size:
             break
-    return kept[:MAX_ANSWER_SIZE]
+        if time.monotonic() > ends_at:
+            raise Failed("the response takes too long")
+    return bytes(kept[:max_size])

@@ -12,6 +12,7 @@ from django.conf import settings
 
 NONCE_BYTES = 12
 LETTERS, WEBHOOKS, ACCOUNTS = "letters", "webhooks", "accounts"
+SOURCES = "followed sources"
 
 
 class Unsealed(Exception):

@@ -7,7 +7,7 @@ from registry.dead_letters.redrives import jobs, sending
 from registry.services import outbox
 from registry.services.accounts import delegations
 from registry.services.audit import announcements
-from registry.services.authoring import rechecks, surveys, uploads
+from registry.services.authoring import followed_sources, rechecks, surveys, uploads
 from registry.services.live import instances, overrides, schedules
 from registry.services.monitoring import (
     alerts,
@@ -60,6 +60,11 @@ def survey() -> None:
 @shared_task(name="registry.tasks.prune_uploads")  # type: ignore[untyped-decorator]
 def prune_uploads() -> None:
     uploads.prune()
+
+
+@shared_task(name="registry.tasks.read_followed_sources")  # type: ignore[untyped-decorator]
+def read_followed_sources() -> None:
+    followed_sources.read_due()
 
 
 @shared_task(name="registry.tasks.keep_time")  # type: ignore[untyped-decorator]

@@ -173,6 +173,7 @@ NOTICE_RETENTION_DAYS = number("NOTICE_RETENTION_DAYS", default=180, least=1)
 WEBHOOK_NETWORKS = networks("WEBHOOK_NETWORKS")
 PROMETHEUS_URL = env("PROMETHEUS_URL", "")
 PROMETHEUS_TOKEN = env("PROMETHEUS_TOKEN", "")
+SOURCE_NETWORKS = networks("SOURCE_NETWORKS")
 CHECK_NETWORKS = networks("CHECK_NETWORKS")
 CHECK_SECRETS = env("CHECK_SECRETS", "/run/secrets/checks")
 # Networks of the brokers with dead letters, such as 10.1.0.0/16:5672. BROKER_SECRETS is the folder of their passwords.
@@ -211,6 +212,7 @@ if BEHIND_PROXY:
 DATA_UPLOAD_MAX_MEMORY_SIZE = 2 * 1024 * 1024
 DATA_UPLOAD_MAX_NUMBER_FIELDS = 20_000
 # Uploads are kept in memory up to the maximum size of an import, and discarded beyond that. None is written to disk.
+DATA_UPLOAD_MAX_NUMBER_FILES = 10_000
 FILE_UPLOAD_HANDLERS = ["console.uploads.Bounded"]
 
 # --- language and files ------------------------------------------------------------------------------------------
@@ -322,6 +324,7 @@ CELERY_BEAT_SCHEDULE = {
     "prune the outbox": every(60.0 * 60, "prune_outbox"),
     "look at all integrations together": every(60.0, "survey"),
     "look again at old records": every(60.0, "recheck"),
+    "read followed sources": every(60.0, "read_followed_sources"),
     "prune the uploads": every(60.0 * 60, "prune_uploads"),
     "prune sessions, notices and e-mail files": every(60.0 * 60, "clean_up_old"),
 }

@@ -36,6 +36,7 @@ VARIABLES: dict[str, str | tuple[str, str]] = {
     "NOTICE_RETENTION_DAYS": "days after which notices are deleted",
     "REPORT_EVERY_SECONDS": "how often instances report, 30 or more. Alerts from their reports can be this late",
     "WEBHOOK_NETWORKS": "internal networks that webhooks may reach, such as `10.1.0.0/16`",
+    "SOURCE_NETWORKS": "internal networks of Git hosts and schema registries that integrations may follow",
     "CHECK_NETWORKS": "internal networks that synthetic checks may reach",
     "CHECK_SECRETS": "folder with the credentials of synthetic checks, in one folder per integration",
     "AWS_ENDPOINT_URL_S3": ("", "the service for synthetic checks of `s3://` locations, if it is not Amazon's"),

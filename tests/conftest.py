@@ -15,6 +15,7 @@ from pytest_django import DjangoDbBlocker
 from registry.models import Integration, Membership, Person, Review, Revision
 from server import template_database
 from tests import database, landscape, states
+from tests.file_host import file_host as file_host
 from tests.registry.dead_letters.brokers import servers
 
 

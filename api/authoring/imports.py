@@ -11,16 +11,25 @@ from api.endpoints import Endpoint, said
 from api.openapi_decorators import described, query
 from api.problems import Refused
 from registry.errors import Invalid
-from registry.importers import IMPORTERS, ImportOptions, Note
+from registry.importers import IMPORTERS, MAX_FILE_SIZE, ImportOptions, Note
 from registry.services.authoring import uploads
 
 FORMATS = tuple(each.name for each in IMPORTERS)
 FORMS = ("multipart/form-data", "application/x-www-form-urlencoded", "")
 """Content types of forms, whose body isn't the file itself."""
-MAX_SELECTED = 200
-TYPES = ("application/octet-stream", "application/yaml", "application/json", "text/plain", "text/markdown")
+TYPES = (
+    "application/octet-stream",
+    "application/yaml",
+    "application/json",
+    "text/plain",
+    "text/markdown",
+    "application/zip",
+)
+FILENAME = query("filename", "The file's name. Its extension helps to detect the format.")
+MAIN = query("main", "For a zip archive: the file to start from. Default: all descriptions in it")
 PARAMETERS = (
-    query("filename", "The file's name. Its extension helps to detect the format."),
+    FILENAME,
+    MAIN,
     query("as", "The file's format. Default: detected automatically", FORMATS),
     query("only", "Tags, path prefixes or channels to import, separated by commas. Default: all"),
 )
@@ -43,19 +52,14 @@ class Import(Endpoint):
         """Convert a file to a design record, and report line by line what was read and what was left out. Nothing is
         saved.
 
-        Send the file as the request body. You can use the returned document to create an integration or to update a
-        draft.
+        Send the file, or a zip archive of several, as the request body. You can use the returned document to create
+        an integration or to update a draft.
         """
-        wanted = query_params.of(request, {"filename": (), "as": FORMATS, "only": ()})
-        plain: HttpRequest = request._request
-        if plain.content_type in FORMS:
-            raise Refused("unsupported-type", fix=f"Send the file itself, as {TYPES[0]} or {TYPES[1]}.")
-        only = tuple(each.strip() for each in wanted["only"].split(",") if each.strip())[:MAX_SELECTED]
-        content = bodies.content(plain)
+        wanted = query_params.of(request, {"filename": (), "as": FORMATS, "only": (), "main": ()})
+        options = ImportOptions(only=uploads.selected(wanted["only"]), main=wanted["main"])
+        content = file_in(request)
         try:
-            found = uploads.read(
-                bodies.in_utf8(plain, content), wanted["filename"], wanted["as"], ImportOptions(only=only)
-            )
+            found = uploads.read(bodies.in_utf8(request._request, content), wanted["filename"], wanted["as"], options)
         except Invalid as broken:
             raise Refused("malformed", "The file cannot be read.", errors=broken.problems) from None
         return said(
@@ -71,8 +75,17 @@ class Import(Endpoint):
         )
 
 
+def file_in(request: Request) -> bytes:
+    """Return the file in the body, which may be larger than other bodies."""
+    plain: HttpRequest = request._request
+    if plain.content_type in FORMS:
+        raise Refused("unsupported-type", fix=f"Send the file itself, as {TYPES[0]} or {TYPES[1]}.")
+    return bodies.content(plain, MAX_FILE_SIZE)
+
+
 def note_shape(note: Note) -> shapes.ImportNote:
     return shapes.ImportNote(
+        file=note.file,
         line=note.line,
         path_in_source=note.path_in_source,
         target=note.target_pointer,

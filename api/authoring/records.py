@@ -299,7 +299,7 @@ class Diff(Endpoint):
             raise Http404
         old = named(owner, wanted["from"]) if wanted["from"] else find_version(owner, "in-force")
         new = named(owner, wanted["to"] or owner.current.version)
-        return said(difference_shape(old, new))
+        return said(difference_shape(old, new.record, new.number))
 
 
 class ReviewList(Endpoint):
@@ -393,8 +393,8 @@ def revision_shape(slug: str, row: Revision) -> record_shapes.Revision:
     )
 
 
-def difference_shape(old: Version | None, new: Version) -> record_shapes.Difference:
-    before, after = old.record if old else None, new.record
+def difference_shape(old: Version | None, after: DesignRecord, number: str) -> record_shapes.Difference:
+    before = old.record if old else None
     changes = compare(before, after)
     told = [
         {name: getattr(each, name) for name in record_shapes.FieldChange.model_fields if name != "breaking"}
@@ -409,7 +409,7 @@ def difference_shape(old: Version | None, new: Version) -> record_shapes.Differe
     return record_shapes.Difference.model_validate(
         {
             "from": old and old.number,
-            "to": new.number,
+            "to": number,
             "breaking": any(each["breaking"] for each in told),
             "consequences": weighed,
             "changes": told,

@@ -329,6 +329,8 @@ class Difference(Shape):
 class ImportNote(Shape):
     """A note about a line of the file."""
 
+    file: str
+    """The file in a zip archive. Empty if there is only one."""
     line: int | None = Field(ge=1, examples=[12])
     """The line in the file. Null for the whole file."""
     path_in_source: str = Field(examples=["/channels/orders/bindings/kafka"])

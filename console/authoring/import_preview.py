@@ -4,6 +4,7 @@ import difflib
 import re
 from collections import Counter, defaultdict
 from collections.abc import Iterable, Iterator, Mapping
+from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from typing import Any
 
@@ -11,19 +12,19 @@ from django.http import QueryDict
 
 from console.authoring import progress
 from registry import diff, importers, names, skeletons
-from registry.importers import Imported, ImportOptions, Note, Role, Sides
+from registry.importers import Description, Folder, Imported, ImportOptions, Note, Role, Sides, updates
 from registry.merge import Conflict, Side
 from registry.models import Revision, System, Upload
 from registry.record import SECTIONS, DesignRecord, documents, labels
-from registry.record.findings import Finding, Severity
+from registry.record.findings import Finding, InvalidRecord, Severity
 from registry.services.authoring import uploads
 
 MAX_CHANGES = 300
 MAX_ITEMS = 12
 MAX_LINE_LENGTH = 160
 MAX_LINES_OF_A_REASON = 5
-LINES = ("name", "slug", "project", "purpose", "criticality", "impact", "rto", "rpo", "own", "other")
-MENUS = ("described", "contract", "format")
+LINES = ("name", "slug", "project", "purpose", "criticality", "impact", "rto", "rpo", "own", "other", "paths")
+MENUS = ("described", "contract", "format", "main")
 CHOICES = {
     "criticality": (
         ("critical", "Critical: the business stops"),
@@ -70,7 +71,10 @@ class Answers:
     described: str = ""
     contract: str = ""
     format: str = ""
+    main: str = ""
     only: tuple[str, ...] = ()
+    paths: str = ""
+    """Tags or paths that were typed in addition to those in `only`."""
     usual: bool = True
     take: Mapping[str, Side] = field(default_factory=dict)
 
@@ -83,7 +87,7 @@ class Answers:
         given |= {name: suggested(given[name]) for name in ("own", "other", "contract")}
         for name, choices in CHOICES.items():
             given[name] = given[name] if given[name] in dict(choices) else ""
-        only = tuple(each[:300] for each in post.getlist("only")[:200])
+        only = tuple(each[:300].replace("\x00", "") for each in post.getlist("only")[:200])
         every = post.get("all")
         take: dict[str, Side] = {
             name.removeprefix("take:"): "theirs" if (every or value) == "theirs" else "mine"
@@ -123,6 +127,20 @@ class Preview:
         return diff.compare(self.before, self.record)
 
     @property
+    def has_one_contract(self) -> bool:
+        return _has_one_contract(self.found.document)
+
+    @property
+    def descriptions(self) -> list[Description]:
+        """The API descriptions to keep, with the names that they have in the record."""
+        guessed = importers.guessed_sides(self.found) or Sides()
+        name = self.answers.contract if self.has_one_contract else ""
+        return [
+            updates.fitted(each, guessed, self.answers.sides, name if "contracts" in each.document else "")
+            for each in self.found.descriptions
+        ]
+
+    @property
     def usual(self) -> list[diff.Change]:
         """The default values, which neither the file nor the draft contains."""
         return diff.compare(self.merged, self.record)
@@ -135,6 +153,7 @@ class Preview:
         return uploads.Source(self.upload.filename, self.upload.sha256, self.found.format, sections)
 
 
+@uploads.as_invalid()
 def preview(upload: Upload, answers: Answers | None, draft: Revision | None) -> Preview:
     """Preview the import with the answers so far, or with None when it is first opened. Raises Invalid for unreadable
     files.
@@ -147,7 +166,7 @@ def preview(upload: Upload, answers: Answers | None, draft: Revision | None) -> 
     if guessed is not None:
         said = said if answers else _first_answers(said, guessed, found, before)
         known = _known(said)
-        if found.format in ("asyncapi", "event") and _would_differ(said, guessed, known):
+        if (found.format == "asyncapi" or "events" in document) and _would_differ(said, guessed, known):
             found = _read(upload, said, known)
             guessed = importers.guessed_sides(found) or guessed
         document = importers.with_sides(found.document, guessed, said.sides, known)
@@ -181,7 +200,8 @@ def suggested(name: str) -> str:
 def _read(upload: Upload, said: Answers, known: Mapping[str, Mapping[str, str]] | None = None) -> Imported:
     contacts = [(known or {}).get(each, {}).get("contact", "") for each in (said.own, said.other)]
     domain = next((found for each in contacts if (found := importers.owner(_mail(each), []))), "")
-    asked = ImportOptions(only=said.only, sides=said.sides if said.own else Sides(), domain=domain)
+    only = (*said.only, *uploads.selected(said.paths))
+    asked = ImportOptions(only=only, main=said.main, sides=said.sides if said.own else Sides(), domain=domain)
     return uploads.read(bytes(upload.content), upload.filename, said.format or upload.format, asked)
 
 
@@ -233,7 +253,7 @@ def _known(said: Answers) -> dict[str, dict[str, str]]:
 def _target(document: dict[str, Any], before: DesignRecord | None) -> str:
     """Find the draft's contract that matches the file's, by its name or else as the only one with its protocol."""
     contracts = document.get("contracts", [])
-    if before is None or len(contracts) != 1:
+    if before is None or not _has_one_contract(document):
         return ""
     alike = [each.name or "" for each in before.contracts if each.protocol == contracts[0].get("protocol")]
     return contracts[0]["name"] if contracts[0]["name"] in alike else alike[0] if len(alike) == 1 else ""
@@ -249,13 +269,33 @@ def _with_answers(document: dict[str, Any], said: Answers, before: DesignRecord 
     for section, values in (("overview", overview), ("sla", {"rto": said.rto, "rpo": said.rpo})):
         given = {name: value for name, value in values.items() if value}
         made |= {section: {**made.get(section, {}), **given}} if given else {}
-    contracts = made.get("contracts", [])
-    if said.contract and len(contracts) == 1:
-        made["contracts"] = [{**contracts[0], "name": said.contract}]
-    return made
+    return updates.with_contract_name(made, said.contract) if _has_one_contract(made) else made
+
+
+def _has_one_contract(document: dict[str, Any]) -> bool:
+    """Whether the document has one contract, apart from that of its webhooks."""
+    named = [each.get("name") for each in document.get("contracts", [])]
+    return any(named[:1]) and named[1:] in ([], [f"{named[0]}-webhooks"])
 
 
 # --- how it is shown --------------------------------------------------------------------------------------------------
+
+
+class FileLines:
+    """The lines of an uploaded file, or of the files in an archive. Files that can't be read have none."""
+
+    def __init__(self, content: bytes) -> None:
+        self._lines: dict[str, list[str]] = {}
+        self._folder = Folder({})
+        with suppress(InvalidRecord):
+            self._folder = Folder.of(content, "")
+
+    def of(self, file: str) -> list[str]:
+        path = file if self._folder.main is None else self._folder.main
+        if path in self._folder.files and path not in self._lines:
+            with suppress(InvalidRecord):
+                self._lines[path] = self._folder.text(path).split("\n")
+        return self._lines.get(path, [])
 
 
 @dataclass(frozen=True, slots=True)
@@ -265,7 +305,8 @@ class Reason:
     text: str
     kind: str
     count: int
-    lines: tuple[tuple[int | None, str], ...]
+    lines: tuple[tuple[int, str, str], ...]
+    """The number, text and file of each line."""
 
     @property
     def more(self) -> int:
@@ -273,21 +314,22 @@ class Reason:
         return self.count - len(self.lines)
 
 
-def reasons(notes: Iterable[Note], lines: list[str]) -> list[Reason]:
+def reasons(notes: Iterable[Note], files: FileLines) -> list[Reason]:
     """Group what was not imported by reason, each with its first lines from the file."""
-    grouped: dict[tuple[str, str], list[int | None]] = defaultdict(list)
+    grouped: dict[tuple[str, str], list[tuple[str, int]]] = defaultdict(list)
     for note in notes:
-        grouped[note.kind, note.text].append(note.line)
+        grouped[note.kind, note.text].append((note.file, note.line or 0))
     return [
-        Reason(text, kind, len(set(at)), tuple(_shown_lines(sorted(set(at), key=lambda each: each or 0), lines)))
+        Reason(text, kind, len(set(at)), tuple(_shown_lines(sorted(set(at)), files)))
         for (kind, text), at in grouped.items()
     ]
 
 
-def _shown_lines(numbers: list[int | None], lines: list[str]) -> Iterator[tuple[int | None, str]]:
-    for number in numbers[:MAX_LINES_OF_A_REASON]:
+def _shown_lines(places: list[tuple[str, int]], files: FileLines) -> Iterator[tuple[int, str, str]]:
+    for file, number in places[:MAX_LINES_OF_A_REASON]:
+        lines = files.of(file)
         text = lines[number - 1].strip() if number and number <= len(lines) else ""
-        yield number, text if len(text) <= MAX_LINE_LENGTH else f"{text[:MAX_LINE_LENGTH]}…"
+        yield number, text if len(text) <= MAX_LINE_LENGTH else f"{text[:MAX_LINE_LENGTH]}…", file
 
 
 @dataclass(frozen=True, slots=True)
@@ -374,11 +416,12 @@ class Line:
     notes: tuple[Note, ...]
 
 
-def with_notes(found: Imported, lines: list[str], first: int, last: int) -> list[Line]:
+def with_notes(found: Imported, file: str, lines: list[str], first: int, last: int) -> list[Line]:
     """The lines from `first` to `last`, each with its notes."""
     notes: dict[int | None, list[Note]] = defaultdict(list)
     for each in (*found.understood, *found.left_out):
-        notes[each.line].append(each)
+        if each.file == file:
+            notes[each.line].append(each)
     return [
         Line(number, lines[number - 1][:1_000], tuple(notes[number][:MAX_ITEMS])) for number in range(first, last + 1)
     ]

@@ -6,23 +6,24 @@ from dataclasses import dataclass
 from typing import Any
 
 from django.contrib import messages
-from django.http import HttpRequest, HttpResponse
+from django.db import transaction
+from django.http import Http404, HttpRequest, HttpResponse
 from django.shortcuts import redirect, render
 from django.urls import reverse
 from django.views.decorators.http import require_http_methods, require_safe
 
 from console.authoring import import_preview, progress
 from console.authoring.editor import desk, no_draft
-from console.authoring.import_preview import Answers, Preview
+from console.authoring.import_preview import Answers, FileLines, Preview
 from console.comparison import compared
 from console.people import signed_in
-from console.uploads import too_large_file
+from console.uploads import uploaded
 from registry import importers, permissions
 from registry.errors import Conflict, DomainError, Invalid
 from registry.models import Revision, System, Upload
 from registry.record.findings import Finding, InvalidRecord, Problem, Severity
 from registry.rules import check
-from registry.services.authoring import integrations, revisions, uploads
+from registry.services.authoring import descriptions, integrations, revisions, uploads
 from registry.services.catalogue import entries
 
 MAX_SYSTEMS = 500
@@ -55,18 +56,15 @@ class Brought:
 def received(request: HttpRequest) -> Brought:
     """Store the uploaded file or the pasted text."""
     text, chosen = request.POST.get("text", "").replace("\r\n", "\n"), request.POST.get("format", "")
-    file = request.FILES.get("file")
-    content = file.read() if file else text.encode("utf-8", "surrogatepass")
-    filename = (file.name or "") if file else ""
-    if name := too_large_file(request):
-        limit = Problem("", f"is larger than {importers.MAX_FILE_SIZE:,} bytes", "Leave out what is not needed.")
-        return Brought(None, filename=uploads.plain_name(name), format=chosen, problems=(limit,))
+    filename, content = "", b""
     try:
+        filename, content = uploaded(request) or ("", text.encode("utf-8", "surrogatepass"))
         return Brought(uploads.keep(content, filename=filename, format=chosen, by=signed_in(request)))
     except Invalid as invalid:
-        readable = _readable(content) if file else text
+        readable = _readable(content) if filename else text
         shown = readable if len(readable) <= MAX_LENGTH_TO_MEND else ""
-        excerpt = _excerpt(invalid.problems[0].message, readable)
+        first = invalid.problems[0]
+        excerpt = _excerpt(first.message, FileLines(content).of(first.path))
         name = uploads.plain_name(filename)
         return Brought(None, shown.replace("\x00", ""), name, chosen, tuple(invalid.problems), excerpt)
 
@@ -78,10 +76,9 @@ def _readable(content: bytes) -> str:
         return ""
 
 
-def _excerpt(message: str, text: str) -> Excerpt | None:
+def _excerpt(message: str, lines: list[str]) -> Excerpt | None:
     """Return the lines around the one that an error message names."""
     found = re.match(r"line (\d{1,7})\b", message)
-    lines = text.split("\n")
     if found is None or not 1 <= int(found[1]) <= len(lines):
         return None
     at = int(found[1])
@@ -111,14 +108,18 @@ def new(request: HttpRequest, upload: uuid.UUID) -> HttpResponse:
 def _created(request: HttpRequest, shown: Preview) -> HttpResponse:
     said = shown.answers
     try:
-        made = integrations.create(
-            name=said.name,
-            slug=said.slug or import_preview.suggested(said.name),
-            project=said.project,
-            document=shown.document,
-            by=signed_in(request),
-            source=shown.source,
-        )
+        with transaction.atomic():
+            made = integrations.create(
+                name=said.name,
+                slug=said.slug or import_preview.suggested(said.name),
+                project=said.project,
+                document=shown.document,
+                by=signed_in(request),
+                source=shown.source,
+            )
+            assert made.current is not None
+            for each in shown.descriptions:
+                descriptions.save(made.current, each, by=signed_in(request))
     except Invalid as invalid:
         wrong = {each.path.split(".")[0]: each for each in invalid.problems}
         return _page(request, shown.upload, shown, said, wrong=wrong)
@@ -171,20 +172,19 @@ def into(request: HttpRequest, slug: str, upload: uuid.UUID) -> HttpResponse:
 
 def _taken(request: HttpRequest, shown: Preview, draft: Revision) -> HttpResponse:
     """Save the import like any edit. Nothing is saved if the draft changed after the preview."""
-    changes, slug = shown.changes, draft.integration.slug
+    changes, slug, by = shown.changes, draft.integration.slug, signed_in(request)
     try:
-        revisions.save(
-            draft,
-            shown.document,
-            by=signed_in(request),
-            if_match=request.POST.get("etag", ""),
-            source=shown.source,
-        )
+        with transaction.atomic():
+            revisions.save(draft, shown.document, by=by, if_match=request.POST.get("etag", ""), source=shown.source)
+            kept = [each for each in shown.descriptions if descriptions.save(draft, each, by=by)]
     except Conflict as refused:
         notice = STALE if draft.may_change else f"Nothing was saved. {refused.message} {refused.fix}"
         return _page(request, shown.upload, shown, shown.answers, draft, notice=notice)
     except DomainError as refused:
         return _page(request, shown.upload, shown, shown.answers, draft, notice=f"{refused.message} {refused.fix}")
+    if kept and not changes:
+        messages.success(request, "The API description is saved. The design record is the same.")
+        return redirect("descriptions", slug)
     if not changes:
         messages.info(request, f"The draft already contains everything from {shown.upload.filename}. Nothing changed.")
         return redirect("edit", slug, "overview")
@@ -206,7 +206,8 @@ def _is_decided(request: HttpRequest) -> bool:
 def _kept(request: HttpRequest, key: uuid.UUID) -> Upload | None:
     by = signed_in(request)
     permissions.require_importer(by)
-    return uploads.find(key, by=by)
+    kept = uploads.find(key, by=by)
+    return kept if kept and any(each.name == kept.format for each in importers.IMPORTERS) else None
 
 
 def _gone(request: HttpRequest, again: str) -> HttpResponse:
@@ -244,8 +245,7 @@ def _page(
 
 
 def _shown(shown: Preview, draft: Revision | None) -> dict[str, Any]:
-    lines = importers.text_in(bytes(shown.upload.content)).split("\n")
-    left = import_preview.reasons(shown.found.left_out, lines)
+    left = import_preview.reasons(shown.found.left_out, FileLines(bytes(shown.upload.content)))
     known = entries.names_in(shown.imported)
     found = revisions.found_in(draft, shown.record) if draft else check(shown.record, known)
     return {
@@ -253,6 +253,7 @@ def _shown(shown: Preview, draft: Revision | None) -> dict[str, Any]:
         "understood": import_preview.understood(shown.found, shown.imported),
         "left": [each for each in left if each.kind == "left"],
         "passed": [each for each in left if each.kind == "passed"],
+        "guesses": [each for each in shown.found.understood if each.kind == "guessed" and not each.target_pointer],
         "comparison": compared(shown.before, shown.record, limit=import_preview.MAX_CHANGES),
         "conflicts": [(each, shown.answers.take.get(each.path) == "theirs") for each in shown.conflicts],
         "usual": import_preview.by_section(shown.usual),
@@ -271,20 +272,23 @@ def source(request: HttpRequest, upload: uuid.UUID) -> HttpResponse:
     if kept is None:
         return _gone(request, reverse("integration-new"))
     wanted, draft = request.GET.get("line", "1"), import_preview.suggested(request.GET.get("draft", "")[:100])
-    lines = importers.text_in(bytes(kept.content)).split("\n")
+    found = uploads.read(bytes(kept.content), kept.filename, kept.format)
+    file = request.GET.get("file") or next(iter(found.main_files), "")
+    lines = FileLines(bytes(kept.content)).of(file)
+    if not lines:
+        raise Http404("The import has no such file.")
     at = min(int(wanted) if wanted.isascii() and wanted.isdigit() and len(wanted) < 9 else 1, len(lines)) or 1
     first, last = max(at - LINES_BEFORE, 1), min(at + LINES_AFTER, len(lines))
-    found = uploads.read(bytes(kept.content), kept.filename, kept.format)
     context = {
         "upload": kept,
         "back": reverse("import-into", args=[draft, upload]) if draft else reverse("import-new", args=[upload]),
-        "for_draft": f"&draft={draft}" if draft else "",
+        "file": file,
         "at": at,
         "first": first,
         "last": last,
         "count": len(lines),
         "earlier": max(first - LINES_AFTER + LINES_BEFORE, 1) if first > 1 else None,
         "later": last + LINES_BEFORE if last < len(lines) else None,
-        "lines": import_preview.with_notes(found, lines, first, last),
+        "lines": import_preview.with_notes(found, file, lines, first, last),
     }
     return render(request, "console/authoring/import/source.html", context)

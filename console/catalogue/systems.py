@@ -44,6 +44,7 @@ def systems(request: HttpRequest) -> HttpResponse:
         unknown = IndexedParty.objects.living().filter(system__isnull=True).exclude(system_slug="")
         return {
             "new": {"url": "system-new", "label": "New system"} if may_add else None,
+            "may_import": may_add and not by.is_restricted,
             "unknown": keyset_values(unknown, field="system_slug", size=MAX_UNKNOWN),
         }
 

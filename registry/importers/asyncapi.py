@@ -10,13 +10,16 @@ from typing import Any
 from ..record.base import MAX_LIST_LENGTH
 from ..record.contracts import ExchangeType
 from ..record.findings import InvalidRecord, Problem
-from .base import Group, Imported, Importer, ImportOptions, Ledger, Path, Role, by_names
+from .base import Group, Imported, Importer, ImportOptions, Path, Role, by_names
 from .bindings import channel_facts, group_of
 from .environments import environment_of
+from .files import MAX_FILE_SIZE
 from .fitting import line, one_of, prose, slug, system_name, text_of, unique, url
+from .linking import linked_source
 from .messages import Messages, Use
+from .reference.asyncapi import entries
 from .schemas import Schemas
-from .source import Source, read_source
+from .source import Source
 
 __all__ = ["ASYNCAPI"]
 
@@ -47,7 +50,7 @@ class Channel:
 
 def read(text: str, asked: ImportOptions) -> Imported:
     """Read an AsyncAPI 2 or 3 document. Raises InvalidRecord for anything else."""
-    source = read_source(text)
+    source = linked_source(text, asked.file)
     version = text_of(_dict(source.value).get("asyncapi"))
     if version[:2] not in ("2.", "3."):
         at = source.line_at(("asyncapi",)) or 1
@@ -61,7 +64,8 @@ class _Reading:
         self.value: dict[str, Any] = source.value
         self.asked = asked
         self.second = second
-        self.ledger = Ledger(source.line_at)
+        self.ledger = source.ledger()
+        self.source = source
         self.schemas = Schemas(source, self.ledger)
         self.info = _dict(self.value.get("info"))
         self.app = asked.sides.own or system_name(self.info.get("title")) or "application"
@@ -96,7 +100,13 @@ class _Reading:
         self.leave_rest()
         groups = [Group(each.address, max(1, sum(len(use.messages) for use in each.uses))) for each in channels]
         title = line(self.info.get("title"), 100) or ""
-        return self.ledger.imported("asyncapi", document, title=title, groups=groups if len(groups) > 1 else ())
+        return self.ledger.imported(
+            "asyncapi",
+            document,
+            title=title,
+            groups=groups if len(groups) > 1 else (),
+            reference=lambda: entries(self.source, [(each.address, each.value, each.uses) for each in channels]),
+        )
 
     def wanted(self, channels: list[Channel]) -> set[Path]:
         """Return the paths of the requested channels, selected by their addresses or, if none matches, by prefixes of
@@ -150,7 +160,7 @@ class _Reading:
 
     def channels(self) -> list[Channel]:
         found = {}
-        for key, raw in _dict(self.value.get("channels")).items():
+        for key, raw in _dict(self.schemas.follow(self.value.get("channels"), ("channels",))[0]).items():
             value, path = self.schemas.follow(raw, ("channels", key))
             value = _dict(value)
             address = line(value.get("address")) if not self.second else line(key)
@@ -411,4 +421,4 @@ def _items(value: Any) -> list[Any]:
     return value if isinstance(value, list) else []
 
 
-ASYNCAPI = Importer("asyncapi", "AsyncAPI 2 or 3", by_names, read, (("asyncapi",),))
+ASYNCAPI = Importer("asyncapi", "AsyncAPI 2 or 3", by_names, read, (("asyncapi",),), MAX_FILE_SIZE)

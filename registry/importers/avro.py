@@ -1,8 +1,9 @@
 """Converts an Avro schema to JSON Schema 2020-12 for the same data in JSON."""
 
+from collections.abc import Callable
 from typing import Any
 
-__all__ = ["as_json_schema"]
+__all__ = ["as_json_schema", "full_name"]
 
 MAX_DEPTH = 30
 MAX_TYPES = 2_000
@@ -19,11 +20,14 @@ _PLAIN: dict[str, dict[str, Any]] = {
 _LOGICAL = {"uuid": {"type": "string", "format": "uuid"}, "decimal": {"type": "string"}}
 
 
-def as_json_schema(schema: Any) -> dict[str, Any] | None:
-    """Return the JSON Schema of a record, or None if it is not an Avro record or uses an undeclared type."""
+def as_json_schema(schema: Any, elsewhere: Callable[[str], Any] = lambda name: None) -> dict[str, Any] | None:
+    """Return the JSON Schema of a record, or None if it is not an Avro record or uses an undeclared type.
+
+    `elsewhere` returns the type with a full name that another file declares.
+    """
     if not isinstance(schema, dict) or schema.get("type") != "record":
         return None
-    reading = _Reading()
+    reading = _Reading(elsewhere)
     try:
         made = reading.type(schema, 0)
     except ValueError:
@@ -33,7 +37,8 @@ def as_json_schema(schema: Any) -> dict[str, Any] | None:
 
 
 class _Reading:
-    def __init__(self) -> None:
+    def __init__(self, elsewhere: Callable[[str], Any]) -> None:
+        self.elsewhere = elsewhere
         self.named: dict[str, dict[str, Any]] = {}
         self.keys: dict[str, str] = {}
         """Keys in $defs by full name: the short name, unless another type already uses it."""
@@ -46,7 +51,7 @@ class _Reading:
         if depth > MAX_DEPTH or self.count > MAX_TYPES:
             raise ValueError("too deep or too large")
         if isinstance(schema, str):
-            return self.reference(schema)
+            return self.reference(schema, depth)
         if isinstance(schema, list):
             return _union([self.type(each, depth + 1) for each in schema])
         if not isinstance(schema, dict):
@@ -56,13 +61,15 @@ class _Reading:
             return dict(_LOGICAL[logical])
         return self.complex(schema, depth)
 
-    def reference(self, name: str) -> dict[str, Any]:
+    def reference(self, name: str, depth: int) -> dict[str, Any]:
         if name in _PLAIN:
             return dict(_PLAIN[name])
         short = name.rpartition(".")[2]
         full = name if "." in name else _full(self.space, name)
         # Some registries accept short names from other namespaces. This is supported if only one type matches.
         key = self.keys.get(full) or (short if short in self.keys.values() and "." not in name else "")
+        if not key and (declared := self.elsewhere(full)):
+            return self.type(declared, depth + 1)
         if not key:
             raise ValueError(f"{name} is not declared")
         self.referred.add(key)
@@ -112,6 +119,14 @@ class _Reading:
         short = full.rpartition(".")[2][:100]
         self.keys.setdefault(full, full[:300] if short in self.keys.values() else short)
         return full
+
+
+def full_name(schema: Any) -> str:
+    """Return the name of a top-level type with its namespace, or "" if it has no name."""
+    name, space = (schema.get("name"), schema.get("namespace")) if isinstance(schema, dict) else (None, None)
+    if not isinstance(name, str):
+        return ""
+    return _full(space, name) if isinstance(space, str) and "." not in name else name
 
 
 def _full(space: str, name: str) -> str:

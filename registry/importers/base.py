@@ -1,5 +1,6 @@
 """The result of every importer: a partial record, and a report of what was imported and what was not, line by line."""
 
+from collections import Counter
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass, field
 from typing import Any, Literal
@@ -7,9 +8,13 @@ from typing import Any, Literal
 from ..record import documents
 from ..record.base import MAX_LIST_LENGTH
 from ..record.findings import InvalidRecord, Problem
+from .folders import MainFile
+from .reference.entries import Entry
 
 __all__ = [
     "OPPOSITE",
+    "OTHER_FILE",
+    "Description",
     "Group",
     "ImportOptions",
     "Imported",
@@ -35,6 +40,8 @@ Role = Literal["provider", "consumer"]
 OPPOSITE: dict[Role, Role] = {"provider": "consumer", "consumer": "provider"}
 Path = tuple[str | int, ...]
 """A location in the data of a source, such as ("paths", "/pets", "get")."""
+OTHER_FILE = "$file"
+"""Begins a location in another file, followed by the path and the stem of that file."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -46,6 +53,8 @@ class Note:
     target_pointer: str
     text: str
     kind: Kind = "taken"
+    file: str = ""
+    """The file of the line, if there are several."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -54,6 +63,20 @@ class Group:
 
     name: str
     count: int
+
+
+@dataclass(frozen=True, slots=True)
+class Description:
+    """An API description: its files with the main one first, and what was imported from them."""
+
+    name: str
+    format: str
+    title: str
+    files: dict[str, bytes]
+    document: dict[str, Any]
+    left_out: tuple[Note, ...]
+    options: "ImportOptions"
+    reference: Callable[[], Iterable[Entry]] = field(compare=False)
 
 
 @dataclass(frozen=True, slots=True)
@@ -66,6 +89,13 @@ class Imported:
     left_out: tuple[Note, ...] = ()
     title: str = ""
     groups: tuple[Group, ...] = ()
+    reference: Callable[[], Iterable[Entry]] | None = field(default=None, compare=False)
+    """Returns the entries of the reference page. None if the file is not kept."""
+    descriptions: tuple[Description, ...] = ()
+    main_files: tuple[str, ...] = ()
+    """The files of a folder that an import can start from."""
+    missing: tuple[tuple[str, int | None, str], ...] = ()
+    """References to files that don't exist: the referring file, its line, and the reference."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -96,6 +126,10 @@ class ImportOptions:
     sides: Sides = Sides()
     domain: str = ""
     """The domain that owns the events, in reverse order: com.example."""
+    main: str = ""
+    """The file of a folder to start from. Empty for all descriptions in it."""
+    file: MainFile | None = None
+    """The place of the text in its folder, for references to other files."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -109,6 +143,7 @@ class Importer:
     read: Callable[[str, ImportOptions], Imported]
     names: tuple[tuple[str, ...], ...] = ()
     """Top-level names that identify the format. All names in any one of the groups have to be present."""
+    max_length: int = 2_000_000
 
 
 def by_names(filename: str, head: str) -> bool:
@@ -122,6 +157,8 @@ class Ledger:
 
     line_at: Callable[[Path], int | None] = lambda path: None
     shown: Callable[[Path], str] = lambda path: pointer(path)
+    file_at: Callable[[Path], str] = lambda path: ""
+    counts: Counter[Kind] = field(default_factory=Counter)
     understood: list[Note] = field(default_factory=list)
     left_out: list[Note] = field(default_factory=list)
 
@@ -156,21 +193,23 @@ class Ledger:
         *,
         title: str = "",
         groups: Iterable[Group] = (),
+        reference: Callable[[], Iterable[Entry]] | None = None,
     ) -> Imported:
         """Finish the import and return its result."""
         kept = settled(document, self)
         understood, left_out = tuple(_ordered(self.understood)), tuple(_ordered(self.left_out))
-        return Imported(format, kept, understood, left_out, title, tuple(groups)[:MAX_GROUPS])
+        return Imported(format, kept, understood, left_out, title, tuple(groups)[:MAX_GROUPS], reference)
 
     def _add(self, notes: list[Note], path: Path, target: str, text: str, kind: Kind) -> None:
-        if len(notes) < MAX_NOTES:
-            notes.append(Note(self.line_at(path), self.shown(path), target, text, kind))
-        elif len(notes) == MAX_NOTES:
+        self.counts[kind] += 1
+        if self.counts[kind] <= MAX_NOTES:
+            notes.append(Note(self.line_at(path), self.shown(path), target, text, kind, self.file_at(path)))
+        elif self.counts[kind] == MAX_NOTES + 1:
             notes.append(Note(None, "", "", f"More than {MAX_NOTES:,} notes; the rest is not listed.", kind))
 
 
 def _ordered(notes: list[Note]) -> Iterable[Note]:
-    return sorted(dict.fromkeys(notes), key=lambda note: (note.line is None, note.line or 0))
+    return sorted(dict.fromkeys(notes), key=lambda note: (note.file, note.line is None, note.line or 0))
 
 
 def pointer(path: Path) -> str:

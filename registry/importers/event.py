@@ -3,13 +3,18 @@
 import re
 from collections.abc import Iterator
 from typing import Any
+from weakref import WeakKeyDictionary
 
 from ..record.base import MAX_LIST_LENGTH
+from ..record.characters import without
 from ..record.findings import InvalidRecord, Problem
-from .avro import as_json_schema
+from .avro import as_json_schema, full_name
 from .base import Imported, Importer, ImportOptions, Ledger, Path, Role, by_names
 from .cloudevents import event_source, event_type, example_made, owner
-from .fitting import line, slug, text_of, unique
+from .fitting import line, list_of, slug, text_of, unique
+from .folders import Folder, in_file, stem
+from .linking import linked_source
+from .reference.schemas import event_entries
 from .schemas import Schemas
 from .source import Source, read_source
 
@@ -19,11 +24,12 @@ GENERAL = ("api", "avro", "data", "event", "events", "message", "messages", "mod
 """Parts of names that do not identify the publisher."""
 SCHEMA_NAMES = ("$defs", "allOf", "anyOf", "definitions", "enum", "oneOf", "properties", "type")
 WHERE = "If it is the body of a call, paste it into the operation under Contracts instead."
+_AVRO_TYPES: WeakKeyDictionary[Folder, dict[str, tuple[str, Any]]] = WeakKeyDictionary()
 
 
 def read(text: str, asked: ImportOptions) -> Imported:
     """Read a file in one of the three formats. Raises InvalidRecord for anything else."""
-    source = read_source(text)
+    source = linked_source(text, asked.file)
     return _Reading(source, asked).imported()
 
 
@@ -31,7 +37,7 @@ class _Reading:
     def __init__(self, source: Source, asked: ImportOptions) -> None:
         self.source = source
         self.asked = asked
-        self.ledger = Ledger(lambda path: source.line_at(path) or 1)
+        self.ledger = Ledger(lambda path: source.line_at(path) or 1, file_at=source.file_at)
         self.schemas = Schemas(source, self.ledger)
         self.own = asked.sides.own
 
@@ -40,7 +46,7 @@ class _Reading:
         first = value[0] if isinstance(value, list) and value else value
         if isinstance(first, dict) and "specversion" in first:
             events = list(self.envelopes(value if isinstance(value, list) else [value]))
-        elif isinstance(first, dict) and first.get("type") == "record":
+        elif any(isinstance(each, dict) and each.get("type") == "record" for each in list_of(value) or [value]):
             events = list(self.records(value if isinstance(value, list) else [value]))
         elif isinstance(value, dict) and "fields" not in value and any(name in value for name in SCHEMA_NAMES):
             events = [self.json_schema(value)]
@@ -53,16 +59,22 @@ class _Reading:
             "parties": [{"role": role, "system": self.own}] if self.own else [],
             "events": events,
         }
-        return self.ledger.imported("event", document, title=line(events[0]["name"], 100) or "")
+        return self.ledger.imported(
+            "event", document, title=line(events[0]["name"], 100) or "", reference=lambda: event_entries(events)
+        )
 
     # Formats
 
     def records(self, values: list[Any]) -> Iterator[dict[str, Any]]:
         """Yield an event for each Avro record. Records with undeclared types are left out and reported."""
-        read = [(value, as_json_schema(value)) for value in values[:MAX_LIST_LENGTH]]
+        beside = {full_name(each): each for each in values}
+        read = [
+            (value, as_json_schema(value, lambda name: beside.get(name) or self.declared(name)))
+            for value in values[:MAX_LIST_LENGTH]
+        ]
         if not any(made for _, made in read):
             message = "is an Avro record that names a type which is not declared in it"
-            raise _refused(message, "Declare the type where it is first used, and import the file again.")
+            raise _refused(message, "Import it together with the .avsc file that declares the type.")
         names: set[str] = set()
         for index, (value, made) in enumerate(read):
             if made is None:
@@ -70,6 +82,18 @@ class _Reading:
                 self.ledger.left((index,), said)
             else:
                 yield self.avro(value, made, names)
+
+    def declared(self, name: str) -> Any:
+        """Return the Avro type with this full name from another file, or None."""
+        main = self.asked.file
+        if main is None:
+            return None
+        path, value = _avro_types(main.folder).get(name, ("", None))
+        if not path and (path := main.find(f"{name.rpartition('.')[2]}.avsc", main.path) or ""):
+            value = _types_in(main.folder, path).get(name)
+        if value:
+            main.used.add(path)
+        return value
 
     def avro(self, value: dict[str, Any], made: dict[str, Any], names: set[str]) -> dict[str, Any]:
         namespace, _, name = f"{text_of(value.get('namespace'))}.{text_of(value.get('name'))}".strip(".").rpartition(
@@ -83,7 +107,12 @@ class _Reading:
         identifier = text_of(value.get("$id")) or text_of(value.get("id"))
         called = re.sub(r"(?:[.-]schema)?\.\w+$", "", identifier.rstrip("/#").rpartition("/")[2])
         self.ledger.guessed((), "events", f"Imported as the schema of an event's data. {WHERE}")
-        return self.described(line(value.get("title")) or line(called) or "event", value, owner("", [identifier]), [])
+        return self.described(
+            line(value.get("title")) or line(called) or self.file_name() or "event", value, owner("", [identifier]), []
+        )
+
+    def file_name(self) -> str | None:
+        return line(stem(self.asked.file.path).removesuffix(".schema")) if self.asked.file else None
 
     def envelopes(self, values: list[Any]) -> Iterator[dict[str, Any]]:
         """Yield one event for each type of CloudEvent."""
@@ -141,6 +170,20 @@ class _Reading:
         if self.asked.sides.described == "consumer":
             return {"published_by": self.asked.sides.other, "consumed_by": [self.own] if self.own else []}
         return {"published_by": self.own}
+
+
+def _avro_types(folder: Folder) -> dict[str, tuple[str, Any]]:
+    """Return the top-level types of all .avsc files with their paths, by full name."""
+    if folder not in _AVRO_TYPES:
+        paths = [each for each in folder.files if each.lower().endswith(".avsc")]
+        _AVRO_TYPES[folder] = {name: (path, each) for path in paths for name, each in _types_in(folder, path).items()}
+    return _AVRO_TYPES[folder]
+
+
+def _types_in(folder: Folder, path: str) -> dict[str, Any]:
+    with in_file(path):
+        value = read_source(without(folder.text(path)), is_one_of_many=True).value
+    return {full_name(each): each for each in list_of(value) or [value]}
 
 
 def _places(source: str) -> list[str]:

@@ -1,14 +1,14 @@
-"""Extracts the text of an uploaded file, or identifies other types of files. Archives are never unpacked. No I/O."""
+"""Extracts the text of an uploaded file, or identifies other types of files. No I/O."""
 
 import codecs
 from typing import NoReturn
 
 from ..record.findings import InvalidRecord, Problem
 
-__all__ = ["MAX_FILE_SIZE", "text_in"]
+__all__ = ["MAX_FILE_SIZE", "refuse", "text_in"]
 
-MAX_FILE_SIZE = 2_000_000
-"""The maximum size in bytes."""
+MAX_FILE_SIZE = 25_000_000
+"""The maximum size in bytes, also of all files of one import together."""
 _MARKS = (
     (b"\x1f\x8b", "a gzip archive", "Unpack it, and choose the file inside."),
     (b"PK\x03\x04", "a zip archive, or an Office document, which is one", "Unpack it or save it as text."),
@@ -34,28 +34,28 @@ def text_in(content: bytes) -> str:
     Raises InvalidRecord with the type of the file if it is not text, or with the position of the invalid character.
     """
     if len(content) > MAX_FILE_SIZE:
-        _refuse(f"is {len(content):,} bytes long; the limit is {MAX_FILE_SIZE:,}", "Leave out what is not needed.")
+        refuse(f"is {len(content):,} bytes long; the limit is {MAX_FILE_SIZE:,}", "Leave out what is not needed.")
     if not content.strip():
-        _refuse("is empty", "Choose a file with content, or paste its text.")
+        refuse("is empty", "Choose a file with content, or paste its text.")
     try:
         text = content.decode("utf-16" if content.startswith(_UTF_16) else "utf-8-sig")
     except UnicodeDecodeError as error:
         _refuse_kind(content)
         before = content[: error.start].decode("utf-8", "replace")
         at = f"line {before.count(chr(10)) + 1}, column {len(before) - before.rfind(chr(10))}"
-        _refuse(f"{at}: is not UTF-8 text", "Save the file as UTF-8.")
+        refuse(f"{at}: is not UTF-8 text", "Save the file as UTF-8.")
     if "\x00" in text:
         _refuse_kind(content)
         at = f"line {text.count(chr(10), 0, text.index(chr(0))) + 1}"
-        _refuse(f"{at}: contains null bytes, so it is not text", "Choose a text file; if it is one, save it as UTF-8.")
+        refuse(f"{at}: contains null bytes, so it is not text", "Choose a text file; if it is one, save it as UTF-8.")
     return text.replace("\r\n", "\n").replace("\r", "\n")
 
 
 def _refuse_kind(content: bytes) -> None:
     for mark, kind, fix in _MARKS:
         if content.startswith(mark):
-            _refuse(f"is {kind}, not text", fix)
+            refuse(f"is {kind}, not text", fix)
 
 
-def _refuse(message: str, fix: str) -> NoReturn:
-    raise InvalidRecord([Problem("", message, fix)]) from None
+def refuse(message: str, fix: str, file: str = "") -> NoReturn:
+    raise InvalidRecord([Problem(file, message, fix)]) from None

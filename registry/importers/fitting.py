@@ -16,10 +16,12 @@ from ..record.base import Url
 
 __all__ = [
     "code",
+    "dict_of",
     "duration",
     "iso",
     "kebab",
     "line",
+    "list_of",
     "one_of",
     "one_value",
     "prose",
@@ -42,6 +44,16 @@ def text_of(value: Any) -> str:
     if isinstance(value, bool):
         return "true" if value else "false"
     return str(value) if isinstance(value, int | float) else ""
+
+
+def dict_of(value: Any) -> dict[str, Any]:
+    """Return a mapping, or an empty one for anything else."""
+    return value if isinstance(value, dict) else {}
+
+
+def list_of(value: Any) -> list[Any]:
+    """Return a list, or an empty one for anything else."""
+    return value if isinstance(value, list) else []
 
 
 def slug(value: Any) -> str | None:

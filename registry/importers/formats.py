@@ -7,6 +7,7 @@ from contextlib import suppress
 from typing import Any
 
 from ..record.findings import InvalidRecord, Problem
+from ..untrusted.json_text import has_too_many_brackets
 from .base import Importer
 from .source import is_json, without_comments
 
@@ -20,9 +21,12 @@ _KEY = re.compile(
 _PASSED = re.compile(r"(?:\n++|[ \t]*+(?:#[^\n]*+)?\n|---[^\n]*+\n|%[^\n]*+\n)*+")
 _ANY_KEY = re.compile(r"""["']?([$\w]{2,40})["']?\s*:""")
 OTHERS = (
-    (("info", "item"), "a Postman collection", "Export the API as OpenAPI, and import that."),
     (("protocol", "types"), "an Avro protocol", "Import one of its records by itself."),
-    (("apiVersion", "kind"), "a Kubernetes manifest", "Import the description of the API."),
+    (
+        ("apiVersion", "kind"),
+        "a Kubernetes manifest or a Backstage entity",
+        "Import the description of the API, or a Backstage catalog under Systems → Import.",
+    ),
 )
 """Common files that cannot be imported: the names that identify them, what they are, and what to do instead."""
 TEXTS = (
@@ -58,7 +62,7 @@ def names_in(text: str) -> frozenset[str]:
     """
     if not is_json(text):
         return frozenset(_yaml_names(text))
-    for change in (str, without_comments):
+    for change in () if has_too_many_brackets(text) else (str, without_comments):
         with suppress(ValueError, RecursionError):
             value: Any = json.loads(change(text))
             first = value[0] if isinstance(value, list) and value else value

@@ -7,20 +7,26 @@ from graphql.language import DocumentNode, Node, TypeDefinitionNode
 
 from ..definitions import graphql
 from ..definitions.flaws import Flawed
-from ..record.findings import InvalidRecord, Problem
 from .base import Imported, Importer, ImportOptions, Ledger, Path
+from .files import refuse
 from .fitting import kebab, line, unique
+from .reference.graphql import entries
 
 __all__ = ["GRAPHQL", "read"]
+
+EXTENSIONS = (".graphql", ".graphqls", ".gql")
+_IMPORT = re.compile(r"""\s*#\s*import\b[^"']*["']([^"']+\.\w+)["']""")
 
 
 def read(text: str, asked: ImportOptions) -> Imported:
     """Read a GraphQL document. Raises InvalidRecord with line and column for anything else."""
-    try:
-        document = graphql.parsed(text)
-    except Flawed as flawed:
-        raise InvalidRecord([Problem("", str(flawed), flawed.flaw.fix)]) from None
-    ledger = Ledger.by_line()
+    files = _with_others(text, asked)
+    if len(files) > 1:
+        for path, each in files.items():
+            _parsed(each, path)
+        text = "\n".join(files.values())
+    document = _parsed(text, "")
+    ledger = _ledger(files)
     at = "contracts[graphql-api]"
     ledger.took((1, "file"), f"{at}.definition.graphql", "The whole source is kept as it is.")
     operations = list(_operations(document, ledger, at))
@@ -33,7 +39,49 @@ def read(text: str, asked: ImportOptions) -> Imported:
         "definition": {"graphql": text.strip()},
         "operations": operations,
     }
-    return ledger.imported("graphql", {"overview": {"type": "synchronous"}, "contracts": [contract]})
+    return ledger.imported(
+        "graphql", {"overview": {"type": "synchronous"}, "contracts": [contract]}, reference=lambda: entries(document)
+    )
+
+
+def _parsed(text: str, path: str) -> DocumentNode:
+    try:
+        return graphql.parsed(text)
+    except Flawed as flawed:
+        refuse(str(flawed), flawed.flaw.fix, path)
+
+
+def _with_others(text: str, asked: ImportOptions) -> dict[str, str]:
+    """Return the text and the files that `#import` names. Unless a main file is chosen, a folder is one schema."""
+    main = asked.file
+    if main is None:
+        return {"": text}
+    others = [] if asked.main else sorted(each for each in main.folder.files if each.lower().endswith(EXTENSIONS))
+    files = {main.path: text} | {path: main.text(path) for path in others if path != main.path}
+    waiting = list(files)
+    while waiting:
+        origin = waiting.pop()
+        for number, written in enumerate(files[origin].split("\n"), 1):
+            if (found := _IMPORT.match(written)) is None:
+                continue
+            if (path := main.find(found[1], origin)) is None:
+                main.missing.append((origin, number, found[1]))
+            elif path not in files:
+                files[path] = main.text(path)
+                waiting.append(path)
+    return files if len(files) > 1 else {"": text}
+
+
+def _ledger(files: dict[str, str]) -> Ledger:
+    """Return a ledger that converts lines of the joined text to those of each file."""
+    places = [(path, number + 1) for path, text in files.items() for number in range(text.count("\n") + 1)]
+    joined = Ledger.by_line()
+
+    def place(path: Path) -> tuple[str, int | None]:
+        number = joined.line_at(path)
+        return places[number - 1] if number and number <= len(places) else ("", number)
+
+    return Ledger(lambda path: place(path)[1], joined.shown, lambda path: place(path)[0])
 
 
 def _operations(document: DocumentNode, ledger: Ledger, at: str) -> Iterator[dict[str, str | None]]:
@@ -63,7 +111,7 @@ def _accepts(filename: str, head: str) -> bool:
     declares = re.search(
         r"^\s*(?:extend\s+)?(?:schema\s*[@{]|type\s+\w+[^=:]*\{|(?:query|mutation)\s+\w+\s*[({])", head, re.M
     )
-    return filename.lower().endswith((".graphql", ".graphqls", ".gql")) or declares is not None
+    return filename.lower().endswith(EXTENSIONS) or declares is not None
 
 
 GRAPHQL = Importer("graphql", "GraphQL schema", _accepts, read)

@@ -1,32 +1,47 @@
-"""Imports OpenAPI 3 as a REST contract: addresses, authentication, operations, and the action for each error."""
+"""Imports OpenAPI 3 and Swagger 2.0 as a REST contract, and webhooks and callbacks as one in the other direction."""
 
+import itertools
 import re
 from collections.abc import Iterator
 from typing import Any
 
 from ..record.base import MAX_LIST_LENGTH
 from ..record.findings import InvalidRecord, Problem
+from . import swagger
 from .base import Imported, Importer, ImportOptions, Ledger, Path, Role, by_names
 from .failures import Failures
+from .files import MAX_FILE_SIZE
 from .fitting import kebab, line, prose, slug, system_name, text_of, unique, url
 from .hints import policy_hints
-from .paths import Operation, groups, operations, selected
+from .linking import linked_source
+from .paths import Operation, callbacks, groups, operations, selected
+from .reference.openapi import entries
 from .schemas import Schemas, misfit
 from .servers import base_urls
-from .source import Source, read_source
+from .source import Source
 
-__all__ = ["OPENAPI"]
+__all__ = ["OPENAPI", "read_parsed"]
 
 IDEMPOTENCY = re.compile(r"(?:x-)?idempotency-?(?:key|id|token)", re.IGNORECASE)
 TRACING = ("x-request-id", "x-correlation-id", "traceparent", "tracestate", "b3", "x-b3-traceid")
 READING = ("get", "head", "options")
+MAX_CALLBACKS = 10_000
+MAX_LISTED = 500
+"""The maximum number of operations that are reported one by one as not imported."""
 
 
 def read(text: str, asked: ImportOptions) -> Imported:
-    """Read an OpenAPI 3 document. Raises InvalidRecord for anything else."""
-    source = read_source(text)
+    """Read an OpenAPI 3 or Swagger 2.0 document. Raises InvalidRecord for anything else."""
+    source = linked_source(text, asked.file)
     _check(source)
-    return _Reading(source, asked).imported()
+    if "swagger" in source.value:
+        swagger.upgrade(source)
+    return read_parsed(source, asked, source.ledger())
+
+
+def read_parsed(source: Source, asked: ImportOptions, ledger: Ledger) -> Imported:
+    """Read data that has the structure of OpenAPI 3."""
+    return _Reading(source, asked, ledger).imported()
 
 
 def _check(source: Source) -> None:
@@ -35,12 +50,12 @@ def _check(source: Source) -> None:
         raise InvalidRecord(
             [Problem("", "line 1, column 1: is not OpenAPI: no named fields", "Begin with openapi: 3.1.0.")]
         )
-    if "swagger" in value:
+    if "swagger" in value and text_of(value["swagger"]).partition(".")[0] != "2":
         at = source.line_at(("swagger",))
-        message = f"line {at}, column 1: is Swagger {text_of(value['swagger'])[:10]}, the format before OpenAPI 3"
-        raise InvalidRecord([Problem("", message, "Convert it to OpenAPI 3 first; editors and generators do that.")])
+        message = f"line {at}, column 1: is Swagger {text_of(value['swagger'])[:10]}, which is not supported"
+        raise InvalidRecord([Problem("", message, "Convert it to Swagger 2.0 or OpenAPI 3.")])
     version = text_of(value.get("openapi"))
-    if not version.startswith("3."):
+    if "swagger" not in value and not version.startswith("3."):
         at = source.line_at(("openapi",)) or 1
         raise InvalidRecord([Problem("", f"line {at}, column 1: names no OpenAPI version 3", "Write openapi: 3.1.0.")])
     if not isinstance(value.get("paths", value.get("webhooks", {})), dict):
@@ -51,53 +66,82 @@ def _check(source: Source) -> None:
 
 
 class _Reading:
-    def __init__(self, source: Source, asked: ImportOptions) -> None:
+    def __init__(self, source: Source, asked: ImportOptions, ledger: Ledger) -> None:
         self.source = source
         self.asked = asked
-        self.ledger = Ledger(source.line_at)
-        self.schemas = Schemas(source, self.ledger)
+        self.ledger = ledger
+        self.schemas = Schemas(source, ledger)
+        self.paths = operations(source, "paths", self.schemas, ledger)
+        if "swagger" in source.value:
+            self.paths = [swagger.upgraded_operation(each, source) for each in self.paths]
+        section = "webhooks" if "webhooks" in source.value else "x-webhooks"
+        self.webhooks = operations(source, section, self.schemas, ledger)
         # A file with only webhooks describes the caller, so the sides of the contract are exchanged.
-        self.calls = bool(source.value.get("webhooks")) and not source.value.get("paths")
-        self.all = operations(source, "webhooks" if self.calls else "paths", self.schemas, self.ledger)
-        self.wanted = selected(self.all, asked.only)
-        info = source.value.get("info")
-        self.info: dict[str, Any] = info if isinstance(info, dict) else {}
+        self.calls = bool(source.value.get(section)) and not source.value.get("paths")
+        self.info = _dict(source.value.get("info"))
         self.name = system_name(self.info.get("title")) or "api"
         self.system = asked.sides.own or self.name
-        self.at = f"contracts[{self.name}]"
         self.tracing: list[str] = []
-        self.idempotency: str | None = None
-        self.credential = self.authentication()
-        self.failures = Failures(self.at, self.credential, self.schemas, self.ledger)
 
     def imported(self) -> Imported:
-        contract = {
-            "name": self.name,
-            "protocol": "rest",
-            "consumer" if self.calls else "provider": self.system,
-            "authentication": self.credential,
-            "base_urls": list(base_urls(self.source.value, self.wanted, self.at, self.ledger)),
-            "operations": list(self.operations()),
-        }
-        contract |= {"errors": list(self.failures.rows()), **self.idempotent(), "policy": self.policy()}
+        offered = self.webhooks if self.calls else self.paths
+        wanted = self.selection(offered)
+        first = _Contract(self, self.name, offered, wanted, self.source.value)
+        contracts = [first.values("consumer" if self.calls else "provider")]
+        called_back = self.callbacks(wanted)
+        if not self.calls and (back := [*self.selection(self.webhooks), *called_back]):
+            contracts.append(_Contract(self, f"{self.name}-webhooks", back, back, {}).values("consumer"))
         self.leave_rest()
         document = {
-            "overview": self.overview(),
+            "overview": self.overview(is_both_ways=len(contracts) > 1),
             "parties": list(self.parties()),
-            "contracts": [contract],
+            "contracts": contracts,
             "monitoring": {"tracing": {"headers": self.tracing}},
         }
-        title = line(self.info.get("title"), 100) or ""
-        return self.ledger.imported("openapi", document, title=title, groups=groups(self.all))
+        return self.ledger.imported(
+            "openapi",
+            document,
+            title=line(self.info.get("title"), 100) or "",
+            groups=groups(offered),
+            reference=lambda: entries(self.source, [*self.paths, *self.webhooks, *called_back]),
+        )
 
-    def overview(self) -> dict[str, Any]:
-        self.ledger.took(("openapi",), "overview.type", "A REST API is called: synchronous.")
+    def selection(self, offered: list[Operation]) -> list[Operation]:
+        wanted = selected(offered, self.asked.only)
+        chosen = set(map(id, wanted))
+        others = [each for each in offered if id(each) not in chosen]
+        for each in others[:MAX_LISTED]:
+            self.ledger.passed(each.path, "Not selected.")
+        if rest := others[MAX_LISTED:]:
+            self.ledger.passed(rest[0].path, f"{len(rest):,} more operations are not selected.")
+        return wanted
+
+    def callbacks(self, wanted: list[Operation]) -> list[Operation]:
+        found = (back for each in wanted[:MAX_LIST_LENGTH] for back in callbacks(each, self.schemas, self.ledger))
+        return list({each.path: each for each in itertools.islice(found, MAX_CALLBACKS)}.values())
+
+    def leave_rest(self) -> None:
+        value = self.source.value
+        for each in self.asked.only:
+            if not selected([*self.paths, *self.webhooks], (each,)):
+                self.ledger.left(("paths",), f"No operation has the tag or path {each[:200]}.")
+        for field in ("termsOfService", "license", "version"):
+            if field in self.info:
+                self.ledger.passed(("info", field), f"The {field} of an API is not part of a design record.")
+        for field in ("tags", "externalDocs"):
+            if field in value:
+                self.ledger.passed((field,), f"{field} are not part of a design record.")
+
+    def overview(self, *, is_both_ways: bool) -> dict[str, Any]:
+        kind = "bidirectional" if is_both_ways else "synchronous"
+        said = "Each side calls the other" if is_both_ways else "A REST API is called"
+        self.ledger.took(("openapi",), "overview.type", f"{said}: {kind}.")
         purpose = prose(self.info.get("description"))
         if purpose:
             self.ledger.guessed(
                 ("info", "description"), "overview.purpose", "Taken from the API's description. Check the wording."
             )
-        return {"type": "synchronous", "purpose": purpose}
+        return {"type": kind, "purpose": purpose}
 
     def parties(self) -> Iterator[dict[str, Any]]:
         contact = self.info.get("contact")
@@ -108,10 +152,37 @@ class _Reading:
         self.ledger.guessed(("info", "title"), f"parties[{self.system}]", said)
         yield {"role": role, "system": self.system, "contact": reach}
 
+
+class _Contract:
+    """The calls in one direction. `root` has the servers, security and extensions that apply to all of them."""
+
+    def __init__(
+        self, reading: _Reading, name: str, offered: list[Operation], wanted: list[Operation], root: dict[str, Any]
+    ) -> None:
+        self.source, self.ledger, self.schemas = reading.source, reading.ledger, reading.schemas
+        self.system, self.tracing = reading.system, reading.tracing
+        self.name, self.all, self.wanted, self.root = name, offered, wanted, root
+        self.at = f"contracts[{name}]"
+        self.idempotency: str | None = None
+        self.credential = self.authentication()
+        self.failures = Failures(self.at, self.credential, self.schemas, self.ledger)
+
+    def values(self, role: Role) -> dict[str, Any]:
+        contract = {
+            "name": self.name,
+            "protocol": "rest",
+            role: self.system,
+            "authentication": self.credential,
+            "base_urls": list(base_urls(self.root, self.wanted, self.at, self.ledger)),
+            "operations": list(self.operations()),
+        }
+        return contract | {"errors": list(self.failures.rows()), **self.idempotent(), "policy": self.policy()}
+
     def authentication(self) -> dict[str, Any]:
         components = _dict(self.source.value.get("components"))
         known = _dict(components.get("securitySchemes"))
         wanted = self._wanted_schemes()
+        known = known if self.root else {name: each for name, each in known.items() if name in wanted}
         chosen = next((name for name in (*wanted, *known) if name in known), None)
         for name in known:
             if name != chosen:
@@ -129,7 +200,7 @@ class _Reading:
 
     def _open_to_all(self) -> dict[str, Any]:
         """Read `security: []`, which explicitly means no authentication. A missing value does not."""
-        if self.source.value.get("security") == []:
+        if self.root.get("security") == []:
             self.ledger.took(("security",), f"{self.at}.authentication", "No authentication.")
             return {"type": "none"}
         self.ledger.left(("info",), "Authentication is not described.", f"{self.at}.authentication")
@@ -138,7 +209,7 @@ class _Reading:
     def _wanted_schemes(self) -> dict[str, tuple[str, ...]]:
         """Return the names of the security schemes with their scopes. The one for the whole API comes first."""
         found: dict[str, tuple[str, ...]] = {}
-        stated = [self.source.value.get("security")]
+        stated = [self.root.get("security")]
         stated += [each.get("security") for each in self.described().values()]
         for each in stated:
             for requirement in _list(each):
@@ -152,29 +223,27 @@ class _Reading:
 
     def operations(self) -> Iterator[dict[str, Any]]:
         taken: set[str] = set()
-        wanted = {id(each) for each in self.wanted}
-        for each in self.all:
-            if id(each) not in wanted:
-                self.ledger.passed(each.path, "Not selected.")
         for each in self.wanted[:MAX_LIST_LENGTH]:
             yield self._operation(each, taken)
-        for each in self.wanted[MAX_LIST_LENGTH:]:
+        for each in self.wanted[MAX_LIST_LENGTH:][:MAX_LISTED]:
             self.ledger.left(
                 each.path, f"A contract has at most {MAX_LIST_LENGTH} operations: select them by tag or path."
             )
+        if rest := self.wanted[MAX_LIST_LENGTH + MAX_LISTED :]:
+            self.ledger.left(rest[0].path, f"{len(rest):,} more operations are left out: select them by tag or path.")
 
     def _operation(self, found: Operation, taken: set[str]) -> dict[str, Any]:
         verb, operation, path = found.verb, found.value, found.path
-        called = found.template or text_of(path[1])
+        called = found.name or found.template
         name = unique(kebab(operation.get("operationId")) or slug(f"{verb}-{called}") or verb, taken)
         made: dict[str, Any] = {"name": name, "method": verb.upper(), "path": line(found.template)}
         made["summary"] = line(operation.get("summary")) or line(operation.get("description"))
-        made["headers"] = list(self._headers(path, [*found.shared, *_list(operation.get("parameters"))]))
+        made["headers"] = list(self._headers(path, found.parameters(self.source)))
         made |= self._request(path, operation)
         made["responses"] = list(self._responses(path, operation))
         self.ledger.took(path, f"{self.at}.operations[{name}]", f"{verb.upper()} {called[:200]}")
-        if operation.get("callbacks"):
-            said = "Callbacks are calls in the other direction: create a separate contract."
+        if found.name and operation.get("callbacks"):
+            said = "Callbacks of a webhook or callback are not imported: add them yourself."
             self.ledger.left((*path, "callbacks"), said)
         if operation.get("deprecated") is True:
             self.ledger.left(
@@ -221,8 +290,8 @@ class _Reading:
     def policy(self) -> dict[str, Any]:
         """Read retries, rate limits and timeouts from extensions of the API, its servers and its operations."""
         made: dict[str, dict[str, Any]] = {}
-        holders: list[tuple[Path, Any]] = [((), self.source.value), (("info",), self.info)]
-        holders += [(("servers", index), each) for index, each in enumerate(_list(self.source.value.get("servers")))]
+        holders: list[tuple[Path, Any]] = [((), self.root), (("info",), self.root.get("info"))]
+        holders += [(("servers", index), each) for index, each in enumerate(_list(self.root.get("servers")))]
         holders += self.described().items()
         for path, holder in holders:
             for name, hints in policy_hints(_dict(holder)):
@@ -246,7 +315,8 @@ class _Reading:
         return {"request_schema": schema, "request_example": example}
 
     def _responses(self, path: Path, operation: dict[str, Any]) -> Iterator[dict[str, Any]]:
-        for status, raw in _dict(operation.get("responses")).items():
+        stated = self.schemas.follow(operation.get("responses"), (*path, "responses"))[0]
+        for status, raw in _dict(stated).items():
             at: Path = (*path, "responses", status)
             response, place = self.schemas.follow(raw, at)
             if re.fullmatch("[45](?:[0-9]{2}|[xX]{2})", status):
@@ -289,25 +359,12 @@ class _Reading:
             value = _dict(self.schemas.follow(raw, (*path, "examples", name))[0])
             stated += [(value["value"], (*path, "examples", name))] if "value" in value else []
         for value, at in stated[:1]:
-            text = self.schemas.text(value, at, "example")
+            text = self.schemas.text(self.source.followed(value, at)[0], at, "example")
             why = misfit(schema, text) if text else ""
             if not why:
                 return text
             self.ledger.left(at, f"Example does not match its schema: {why[:200]}.")
         return None
-
-    def leave_rest(self) -> None:
-        value = self.source.value
-        for name in {} if self.calls else _dict(value.get("webhooks")):
-            self.ledger.left(
-                ("webhooks", name), "Webhooks are calls in the other direction: create a separate contract."
-            )
-        for field in ("termsOfService", "license", "version"):
-            if field in self.info:
-                self.ledger.passed(("info", field), f"The {field} of an API is not part of a design record.")
-        for field in ("tags", "externalDocs"):
-            if field in value:
-                self.ledger.passed((field,), f"{field} are not part of a design record.")
 
 
 def _authentication(scheme: dict[str, Any], scopes: tuple[str, ...]) -> dict[str, Any]:
@@ -345,4 +402,4 @@ def _list(value: Any) -> list[Any]:
     return value if isinstance(value, list) else []
 
 
-OPENAPI = Importer("openapi", "OpenAPI 3", by_names, read, (("openapi",), ("swagger",)))
+OPENAPI = Importer("openapi", "OpenAPI 3 or Swagger 2.0", by_names, read, (("openapi",), ("swagger",)), MAX_FILE_SIZE)

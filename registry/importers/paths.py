@@ -2,18 +2,19 @@
 
 import itertools
 import json
+import re
 from collections import Counter
 from collections.abc import Iterator
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import Any
 
 from ..record.base import MAX_LIST_LENGTH
 from .base import Group, Ledger, Path
 from .fitting import METHODS, line
-from .schemas import Schemas
+from .schemas import Schemas, broken
 from .source import Source
 
-__all__ = ["Operation", "groups", "operations", "selected"]
+__all__ = ["Operation", "callbacks", "groups", "operations", "selected"]
 
 VERBS = tuple(each.lower() for each in METHODS)
 OTHER_VERBS = ("trace", "query")
@@ -23,7 +24,7 @@ MAX_TAGS = 50
 """The maximum number of tags of one operation that are used."""
 MAX_SHARED = 4_000_000
 """The maximum size, in characters, of all repeated references to path items and operations."""
-BUNDLE = "Nothing is fetched. Bundle the files into one, for example with “redocly bundle”, and import that."
+BUNDLE = "Import the whole folder, or choose all files together."
 
 
 @dataclass(frozen=True, slots=True)
@@ -38,17 +39,39 @@ class Operation:
     """The parameters for all operations of the path."""
     servers: tuple[tuple[Path, Any], ...] = ()
     """The servers of the operation, or else of its path, with their locations."""
+    name: str = ""
+    """The name of a webhook or callback."""
+
+    def parameters(self, source: Source) -> list[dict[str, Any]]:
+        """Return the parameters of the path and the operation. Those of the operation take precedence."""
+        own = source.followed(self.value.get("parameters"), ())[0]
+        stated = [*self.shared, *([own] if isinstance(own, dict) else _list(own))]
+        found = [_dict(source.followed(each, ())[0]) for each in stated]
+        return list({str([each.get(key) for key in ("in", "name", "$ref")]): each for each in found}.values())
 
 
 def operations(source: Source, section: str, schemas: Schemas, ledger: Ledger) -> list[Operation]:
     """Return all operations in `paths` or `webhooks`. Broken references and unsupported methods are reported."""
-    return list(_Finding(source, section, schemas, ledger).all())
+    items = _dict(source.value.get(section))
+    if isinstance(items.get("$ref"), str):
+        ledger.left((section,), broken(items["$ref"]))
+    return list(_Finding(items, (section,), schemas, ledger).all())
+
+
+def callbacks(operation: Operation, schemas: Schemas, ledger: Ledger) -> Iterator[Operation]:
+    """Yield the calls that an operation makes to its caller. Their path is what follows the caller's address."""
+    for name, raw in _dict(operation.value.get("callbacks")).items():
+        items, at = schemas.follow(raw, (*operation.path, "callbacks", name))
+        for each in _Finding(_dict(items), at, schemas, ledger).all():
+            below = re.fullmatch(r"(?:\{[^}]*\}|https?://[^/?]*)(/[^?${]*)(?:\?.*)?", each.name)
+            yield replace(each, name=name, template=below[1] if below else "")
 
 
 class _Finding:
-    def __init__(self, source: Source, section: str, schemas: Schemas, ledger: Ledger) -> None:
+    def __init__(self, items: dict[str, Any], section: Path, schemas: Schemas, ledger: Ledger) -> None:
         self.section = section
-        self.items = _dict(source.value.get(section))
+        self.has_paths = section == ("paths",)
+        self.items = items
         self.schemas = schemas
         self.ledger = ledger
         self.sizes: dict[Path, int] = {}
@@ -56,17 +79,17 @@ class _Finding:
 
     def all(self) -> Iterator[Operation]:
         for name, raw in self.items.items():
-            if self.section == "paths" and name.startswith("x-"):
+            if self.has_paths and name.startswith("x-"):
                 continue
             item, path = self.item(name, raw)
             if self.shared > MAX_SHARED:
-                self.ledger.left((self.section, name), "References repeat too much: the rest of the file is not read.")
+                self.ledger.left((*self.section, name), "References repeat too much: the rest of the file is not read.")
                 return
             yield from self.of_item(name, item, path)
 
     def item(self, name: str, raw: Any) -> tuple[dict[str, Any], Path]:
         """Return a path item, including the content of its reference. Fields next to the reference take precedence."""
-        item, path = _dict(raw), (self.section, name)
+        item, path = _dict(raw), (*self.section, name)
         if not isinstance(item.get("$ref"), str):
             return item, path
         if not item["$ref"].startswith("#"):
@@ -78,11 +101,12 @@ class _Finding:
         return {**found, **beside}, at if found else path
 
     def reached(self, reference: dict[str, Any], path: Path) -> tuple[dict[str, Any], Path]:
-        """Return the target of a reference within the file. Its size counts each time it is used."""
+        """Return the target of a reference and its location. Its size counts each time it is used again."""
         found, at = self.schemas.follow(reference, path)
         if at not in self.sizes:
             self.sizes[at] = len(json.dumps(found))
-        self.shared += self.sizes[at]
+        else:
+            self.shared += self.sizes[at]
         return _dict(found), at
 
     def of_item(self, name: str, item: dict[str, Any], path: Path) -> Iterator[Operation]:
@@ -92,8 +116,9 @@ class _Finding:
             elif isinstance(raw, dict):
                 value, place = self.operation(verb, name, raw, at)
                 servers = self.servers(value, place) or self.servers(item, self.place(name, path, "servers")[:-1])
-                shared = tuple(_list(item.get("parameters")))
-                yield Operation(verb, name if self.section == "paths" else "", value, place, shared, servers)
+                shared = tuple(_list(self.schemas.follow(item.get("parameters"), path)[0]))
+                template, called = (name, "") if self.has_paths else ("", name)
+                yield Operation(verb, template, value, place, shared, servers, called)
 
     def verbs(self, name: str, item: dict[str, Any], path: Path) -> Iterator[tuple[str, str, Any, Path]]:
         """Yield each method as written, with its operation and the operation's location."""
@@ -111,7 +136,7 @@ class _Finding:
     def place(self, name: str, path: Path, field: str) -> Path:
         """Return the location of an item's field: next to its reference, or in the reference's target."""
         own = _dict(self.items.get(name))
-        return (self.section, name, field) if field in own else (*path, field)
+        return (*self.section, name, field) if field in own else (*path, field)
 
     def operation(self, verb: str, name: str, raw: dict[str, Any], path: Path) -> tuple[dict[str, Any], Path]:
         """Return an operation, including the content of its reference.

@@ -4,33 +4,32 @@ import re
 from collections.abc import Iterator
 
 from ..definitions import proto
-from ..definitions.flaws import Flawed
-from ..definitions.proto import Method, ProtoFile, Service
+from ..definitions.proto import Method, Service
 from ..record.findings import InvalidRecord, Problem
-from .base import Imported, Importer, ImportOptions, Ledger
-from .fitting import kebab, line, slug, unique
+from .base import Imported, Importer, ImportOptions, Ledger, Note
+from .fitting import MAX_CODE_LENGTH, kebab, line, slug, unique
+from .proto_imports import ProtoSource, joined, with_imports
+from .reference.proto import entries
 
 __all__ = ["PROTO", "read", "signature"]
 
 
 def read(text: str, asked: ImportOptions) -> Imported:
     """Read a .proto source. Raises InvalidRecord with line and column for anything else."""
-    try:
-        parsed = proto.parse(text)
-    except Flawed as flawed:
-        raise InvalidRecord([Problem("", str(flawed), flawed.flaw.fix)]) from None
+    files = with_imports(text, asked.file)
+    parsed = files[0].parsed
     if not parsed.services and not parsed.messages:
         raise InvalidRecord(
             [Problem("", "line 1, column 1: declares no service and no message", "Choose the .proto with them.")]
         )
     ledger = Ledger.by_line()
-    return _Reading(parsed, text, ledger).imported()
+    return _Reading(files, ledger).imported()
 
 
 class _Reading:
-    def __init__(self, parsed: ProtoFile, text: str, ledger: Ledger) -> None:
-        self.parsed = parsed
-        self.text = text
+    def __init__(self, files: list[ProtoSource], ledger: Ledger) -> None:
+        self.files = files
+        self.parsed = parsed = files[0].parsed
         self.ledger = ledger
         first = parsed.services[0].name if len(parsed.services) == 1 else ""
         self.name = kebab(first) or slug(parsed.package) or "grpc-service"
@@ -41,20 +40,42 @@ class _Reading:
         operations = list(self.operations(at))
         if not self.parsed.services:
             self.ledger.left((1, "file"), "This file has messages but no service: enter the calls yourself.", at)
-        for each in proto.missing(self.parsed):
-            self.ledger.left((each.at.line, "import", each.name), "Refers to another file, which is not imported.")
+        for file in self.files:
+            for each in proto.missing(file.parsed):
+                if each.name not in file.found:
+                    said = "Refers to another file, which is not imported."
+                    self.ledger.left_out.append(
+                        Note(each.at.line, f"import › {each.name[:100]}", "", said, "left", file.path)
+                    )
         contract = {
             "name": self.name,
             "protocol": "grpc",
-            "definition": {"proto": self.text.strip()},
+            "definition": {"proto": self.source(f"{at}.definition.proto")},
             "operations": operations,
         }
         document = {"overview": {"type": "synchronous"}, "contracts": [contract]}
-        return self.ledger.imported("proto", document)
+        return self.ledger.imported("proto", document, reference=lambda: entries([each.parsed for each in self.files]))
+
+    def source(self, at: str) -> str:
+        """Return the file with the imported files of its package, if they fit into a contract."""
+        dialect = (self.parsed.package, self.parsed.syntax)
+        included = [each for each in self.files if (each.parsed.package, each.parsed.syntax) == dialect]
+        if len(joined(included)) > MAX_CODE_LENGTH:
+            included = included[:1]
+        paths = {each.path for each in included}
+        for each in self.files[1:]:
+            said = (
+                "Added to the source."
+                if each.path in paths
+                else "Kept with the API description, but not in the record."
+            )
+            self.ledger.understood.append(Note(1, "file", at, said, "taken", each.path))
+        return joined(included)
 
     def operations(self, at: str) -> Iterator[dict[str, str | None]]:
         taken: set[str] = set()
-        for service in self.parsed.services:
+        package = [each.parsed for each in self.files if each.parsed.package == self.parsed.package]
+        for service in (service for each in package for service in each.services):
             for method in service.methods:
                 name = unique(kebab(method.name) or "method", taken)
                 qualified = f"{self.parsed.package}.{service.name}" if self.parsed.package else service.name
@@ -68,7 +89,7 @@ class _Reading:
 
     def _check_types(self, method: Method, service: Service) -> None:
         for name in (method.request, method.response):
-            if self.parsed.message(name) is None and "." not in name:
+            if "." not in name and not any(each.parsed.message(name) for each in self.files):
                 self.ledger.left(
                     (method.line, service.name, method.name), f"{name[:100]} is not declared in this file."
                 )

@@ -8,7 +8,7 @@ from typing import Any
 from ..definitions import schemas
 from .base import Ledger, Path
 from .fitting import code, unique
-from .source import Source
+from .source import Source, as_written
 
 __all__ = ["Schemas", "misfit"]
 
@@ -19,7 +19,7 @@ MAX_NODES_IN_ALL = 150_000
 MAX_DEPTH = 60
 MAX_CODE = 1_500_000
 """The maximum length, in characters, of all schemas and examples of one import. A record can have 2,000,000 bytes."""
-DROPPED = ("xml", "discriminator", "externalDocs", "nullable", "x-parser-schema-id")
+DROPPED = ("xml", "discriminator", "externalDocs", "nullable", "x-nullable", "x-parser-schema-id")
 
 
 class Schemas:
@@ -80,9 +80,11 @@ class Schemas:
 
 def broken(reference: str) -> str:
     """Explain why a reference was not followed."""
+    if (written := as_written(reference)) != reference:
+        return f"{written[:200]} is not in that file: add it, or remove the reference."
     if reference.startswith("#"):
         return f"{reference[:200]} is not in this file: add it, or remove the reference."
-    return f"{reference[:200]} is in another file, which is not fetched. Copy it into this file."
+    return f"{reference[:200]} is in another file, which is not fetched. Import both files together."
 
 
 def misfit(schema: str | None, example: str, member: str = "") -> str:
@@ -131,14 +133,24 @@ class _Inlining:
         fields = {name: each for name, each in value.items() if name not in DROPPED}
         made = {name: self._field(name, each, inside, depth) for name, each in fields.items()}
         _tell_apart(value, made)
-        return _modern(made, nullable=value.get("nullable") is True)
+        return _modern(made, nullable=value.get("nullable", value.get("x-nullable")) is True)
 
     def _field(self, name: str, value: Any, inside: tuple[str, ...], depth: int) -> Any:
         if name in ("example", "examples", "default", "enum", "const"):
-            return value
+            return self._source.followed(value, ())[0]
         if name in ("properties", "patternProperties", "$defs", "definitions") and isinstance(value, dict):
+            if isinstance(value.get("$ref"), str):
+                return self._included(value, inside, depth)
             return {each: self._made(schema, inside, depth + 1) for each, schema in value.items()}
         return self._made(value, inside, depth + 1)
+
+    def _included(self, value: dict[str, Any], inside: tuple[str, ...], depth: int) -> dict[str, Any]:
+        """Read `properties: {$ref: …}`, which bundlers accept."""
+        reference, found = value["$ref"], self._source.followed(value, ())[0]
+        if not isinstance(found, dict) or "$ref" in found or reference in inside or self.nodes > MAX_NODES:
+            self._ledger.left(self._path, f"The properties in {as_written(reference)[:200]} could not be included.")
+            return {}
+        return {each: self._made(schema, (*inside, reference), depth + 1) for each, schema in found.items()}
 
     def _reference(self, value: dict[str, Any], inside: tuple[str, ...], depth: int) -> Any:
         reference = value["$ref"]
@@ -188,6 +200,8 @@ def _named(choice: Any, raw: Any, name: str, mapping: dict[str, Any]) -> Any:
 
 def _modern(schema: dict[str, Any], *, nullable: bool) -> dict[str, Any]:
     """Convert keywords of OpenAPI 3.0 to those of JSON Schema."""
+    if schema.get("type") == "file":
+        schema |= {"type": "string", "format": "binary"}
     if "example" in schema:
         example = schema.pop("example")
         schema.setdefault("examples", [example])

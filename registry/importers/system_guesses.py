@@ -8,7 +8,7 @@ from .base import OPPOSITE, Imported, Role, Sides
 __all__ = ["guessed_sides", "with_sides"]
 
 Values = dict[str, Any]
-ASKED = ("openapi", "asyncapi", "proto", "graphql", "event")
+ASKED = ("openapi", "asyncapi", "postman", "proto", "graphql", "event")
 """Formats that describe only one side."""
 
 

@@ -7,6 +7,7 @@ from .audit import ChainCheckpoint, ChainHead, Event
 from .brokers import Broker
 from .catalog import Environment, System
 from .consumer_lags import ConsumerLag
+from .descriptions import Description, FollowedSource, ReferenceEntry
 from .index import IndexedContract, IndexedEvent, IndexedFinding, IndexedParty, IndexedTopic
 from .instances import Instance, InstanceReport, TrafficMinute, TrafficTotal
 from .integrations import ME, NOBODY, Integration
@@ -70,8 +71,10 @@ __all__ = [
     "Delivery",
     "DeliveryAttempt",
     "DepthReading",
+    "Description",
     "Environment",
     "Event",
+    "FollowedSource",
     "GroupHour",
     "IndexedContract",
     "IndexedEvent",
@@ -101,6 +104,7 @@ __all__ = [
     "RedriveAttempt",
     "RedriveItem",
     "RedriveJob",
+    "ReferenceEntry",
     "Release",
     "ReleaseCounter",
     "Review",

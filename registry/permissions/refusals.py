@@ -71,6 +71,11 @@ def require_importer(by: Person) -> None:
         )
 
 
+def require_landscape_importer(by: Person) -> None:
+    if not rights.may_import_landscape(by):
+        raise NotAllowed("Only internal architects and administrators can import a landscape.", "Ask one of them.")
+
+
 def require_labeler(by: Person) -> None:
     if not rights.may_edit(by):
         raise NotAllowed(

@@ -174,6 +174,11 @@ def may_add_system(person: Person) -> bool:
     return holds(person, "write_record")
 
 
+def may_import_landscape(person: Person) -> bool:
+    """Whether the user may create systems and integrations from a file. External users can't see which ones exist."""
+    return not person.is_restricted and (may_edit(person) or may_manage_catalog(person))
+
+
 def may_comment(person: Person) -> bool:
     """Whether the user may comment in reviews: authors, approvers, and members of any team."""
     if holds(person, "write_record") or holds(person, "approve_revision"):

@@ -32,6 +32,17 @@ def parse_untrusted(
     return read_yaml(decoded(text, min(max_bytes, YAML.characters)), max_depth, YAML)
 
 
-def parse_long_yaml(text: str | bytes, *, max_depth: int = 60) -> Any:
-    """Like `parse_untrusted`, but for YAML files of other tools, which may be longer."""
-    return read_yaml(decoded(text, LONG_YAML.characters), max_depth, LONG_YAML)
+def parse_long_yaml(
+    text: str | bytes, *, max_depth: int = 60, max_bytes: int = LONG_YAML.characters, is_one_of_many: bool = False
+) -> Any:
+    """Like `parse_untrusted`, but for YAML files of other tools. What aliases may add grows with the text.
+
+    One of many files gets a smaller allowance, so that their sum is limited too.
+    """
+    size = len(text)
+    characters, values = LONG_YAML.characters, LONG_YAML.values
+    if is_one_of_many:
+        characters, values = min(characters, 5_000 + 10 * size), min(values, 200 + size // 2)
+    if size > LONG_YAML.characters // 2 and max_bytes > LONG_YAML.characters:
+        characters, values = 2 * size, size // 5
+    return read_yaml(decoded(text, max_bytes), max_depth, Bounds(characters, values, MAX_LONG_DIGITS))

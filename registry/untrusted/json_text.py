@@ -7,7 +7,7 @@ from typing import Any, NoReturn
 
 from .texts import refuse, refuse_at, short
 
-__all__ = ["MAX_DIGITS", "read_json"]
+__all__ = ["MAX_DIGITS", "has_too_many_brackets", "read_json"]
 
 MAX_BRACKETS = 250_000
 MAX_DIGITS = 18
@@ -51,10 +51,18 @@ def read_json(text: str, max_depth: int, max_digits: int) -> Any:
         refuse_at(error.msg[:1].lower() + error.msg[1:], fix, error.lineno, error.colno)
 
 
+def has_too_many_brackets(text: str) -> bool:
+    return text.count("[") + text.count("{") > _max_brackets(text)
+
+
+def _max_brackets(text: str) -> int:
+    return max(MAX_BRACKETS, len(text) // 12)
+
+
 def _check_tokens(text: str, max_depth: int, max_digits: int) -> None:
     """Refuse what the JSON parser would accept or fail on: deep nesting, huge numbers, NaN and lone surrogates."""
-    if text.count("[") + text.count("{") > MAX_BRACKETS:
-        refuse(f"contains more than {MAX_BRACKETS:,} lists and objects", "Split it.", text, 0)
+    if has_too_many_brackets(text):
+        refuse(f"contains more than {_max_brackets(text):,} lists and objects", "Split it.", text, 0)
     depth = 0
     for token in _TOKENS.finditer(text):
         match token.lastgroup:

@@ -21,7 +21,7 @@ from registry.models import (
     Team,
     Thread,
 )
-from registry.services.authoring import revisions
+from registry.services.authoring import descriptions, revisions, uploads
 from registry.services.live import overrides
 from tests import database, landscape, letters, states
 
@@ -122,6 +122,11 @@ def side(slug, word, *, system, team, topics_of=""):
     by, approved, now = integration.created_by, integration.in_force, timezone.now()
     assert approved is not None
     draft, soon = revisions.start_draft(integration, by=by), now + timedelta(hours=1)
+    [description] = uploads.read(f"openapi: 3.1.0\ninfo: {{title: {word}}}".encode(), "api.yaml").descriptions
+    descriptions.save(draft, description, by=by)
+    followed = integration.followed_sources.create(
+        url=word, schedule="manual", followed_by=by, read_at=now, outcome="unchanged"
+    )
     source = letters.source(integration, letters.broker(place, slug=word.lower()), by=by, place=f"{word}.dead")
     secret = f"{word.lower()}-card-number"
     letter = letters.letter(source, body=secret.encode(), error_class=f"{word}Error", facts={"card": secret})
@@ -149,6 +154,8 @@ def side(slug, word, *, system, team, topics_of=""):
             "systems/slug": system,
             "teams/slug": team,
             "environments/slug": "production",
+            "descriptions/name": description.name,
+            "sources/key": followed.pk,
             "exports/name": "markdown",
             "libraries/name": "resilience4j",
             "problems/name": "not-found",

@@ -13,6 +13,8 @@ BROKEN = "{" * 1_000
     ("method", "path"),
     [
         ("post", "/api/v1/integrations"),
+        ("post", "/api/v1/apply"),
+        ("post", f"{ONE}/sources"),
         ("put", f"{ONE}/revisions/draft"),
         ("post", f"{ONE}/revisions/draft/submit"),
         ("post", f"{ONE}/revisions/0.1/restore"),

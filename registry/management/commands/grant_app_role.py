@@ -21,6 +21,8 @@ LESS: dict[str, tuple[str, ...]] = {
     "registry_review": ("SELECT", "INSERT", "UPDATE"),
     "registry_signoff": ("SELECT", "INSERT", "UPDATE"),
     "registry_revision": ("SELECT", "INSERT", "UPDATE"),
+    "registry_description": ("SELECT", "INSERT", "UPDATE (breaking_changes)", "DELETE"),
+    "registry_referenceentry": ("SELECT", "INSERT", "DELETE"),
     "registry_thread": ("SELECT", "INSERT", "UPDATE"),
     "registry_comment": ("SELECT", "INSERT", "UPDATE"),
     "registry_deadletter": ("SELECT", "INSERT", "UPDATE"),

@@ -4,6 +4,8 @@ logged.
 
 import hashlib
 import uuid
+from collections.abc import Iterator
+from contextlib import contextmanager
 from dataclasses import dataclass
 from datetime import datetime, timedelta
 from typing import Any
@@ -13,7 +15,8 @@ from django.utils import timezone
 
 from registry import importers, permissions
 from registry.errors import Invalid
-from registry.importers import Imported, ImportOptions
+from registry.importers import Folder, Imported, ImportOptions
+from registry.importers.folders import in_file
 from registry.models import Person, Upload
 from registry.record.findings import InvalidRecord
 
@@ -21,6 +24,8 @@ KEPT_FOR = timedelta(days=1)
 MAX_KEPT = 20
 """The maximum number of files per user. The oldest one is deleted first."""
 MAX_NAME_LENGTH = 200
+MAX_SELECTED = 200
+PASTED = "pasted text"
 
 
 @dataclass(frozen=True, slots=True)
@@ -43,16 +48,20 @@ class Source:
         }
 
 
-@transaction.atomic
 def keep(content: bytes, *, filename: str, format: str = "", by: Person) -> Upload:  # noqa: A002
     """Store a file if it can be parsed. Otherwise raise Invalid with the position of the error."""
     permissions.require_importer(by)
     name = plain_name(filename)
-    found = read(content, name, format)
+    return store(content, filename=name, format=read(content, name, format).format, by=by)
+
+
+@transaction.atomic
+def store(content: bytes, *, filename: str, format: str, by: Person) -> Upload:  # noqa: A002
+    """Store a file that the caller has checked."""
     kept = Upload.objects.create(
         person=by,
-        filename=name or "pasted text",
-        format=found.format,
+        filename=plain_name(filename) or PASTED,
+        format=format,
         content=content,
         sha256=digest(content),
         created_at=timezone.now(),
@@ -68,9 +77,22 @@ def find(key: uuid.UUID, *, by: Person) -> Upload | None:
 
 
 def read(content: bytes, filename: str, format: str = "", asked: ImportOptions = ImportOptions()) -> Imported:  # noqa: A002, B008
-    """Parse a file. Raises Invalid with the position of the error."""
+    """Parse a file or zip archive. Raises Invalid with the position of the error."""
+    with as_invalid():
+        return importers.read_folder(Folder.of(content, "" if filename == PASTED else filename), format or None, asked)
+
+
+def selected(text: str) -> tuple[str, ...]:
+    """Split tags, paths or channels that are separated by commas."""
+    return tuple(each.strip()[:300] for each in text.split(",") if each.strip())[:MAX_SELECTED]
+
+
+@contextmanager
+def as_invalid(filename: str = "") -> Iterator[None]:
+    """Convert the errors of importers to those of services."""
     try:
-        return importers.read(importers.text_in(content), filename, format or None, asked)
+        with in_file(filename):
+            yield
     except InvalidRecord as refused:
         raise Invalid(refused.problems) from None
 

@@ -12,6 +12,7 @@ from registry.models import (
     Comment,
     Contribution,
     Delegation,
+    FollowedSource,
     IndexedParty,
     Integration,
     Notice,
@@ -274,6 +275,18 @@ def _name(review: Review) -> str:
 def _writers(review: Review) -> QuerySet[Person]:
     wrote = Contribution.objects.filter(revision=review.revision)
     return Person.objects.filter(Q(pk__in=wrote.values("person")) | Q(pk=review.submitted_by_id))
+
+
+def source_read(source: FollowedSource) -> None:
+    """Notify the follower of a source and the integration's owner that it changed, or can't be read."""
+    integration = source.integration
+    _tell(
+        filter(None, (source.followed_by, integration.owner)),
+        f"description.{source.outcome}",
+        f"Source {source.outcome}: {integration.name}",
+        f"{source.url}\n\n{source.detail}",
+        reverse("descriptions", args=[integration.slug]),
+    )
 
 
 def webhook_gone(webhook: Webhook) -> None:

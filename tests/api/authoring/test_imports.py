@@ -27,6 +27,7 @@ def test_what_a_file_holds_is_told_with_where_it_stands(ann: Person, speak: Spea
     assert told["sha256"] == hashlib.sha256(text).hexdigest()
     assert [each["name"] for each in told["document"]["topics"]] == ["vans.positions", "vans.doors", "delivery.replans"]
     assert told["understood"][0] == {
+        "file": "",
         "line": 1,
         "path_in_source": "/asyncapi",
         "target": "overview.type",

@@ -128,7 +128,7 @@ def test_a_broken_file_comes_back_as_text_with_its_line_shown(browser: Client) -
         (b"", wording("api-yaml-is-empty-choose-a")),
         (gzip.compress(b"openapi: 3.1.0" * 100, mtime=0), "api.yaml is a gzip archive, not text. Unpack it"),
         (b"a" * (MAX_FILE_SIZE + 1), wording("api-yaml-is-larger-than-2")),
-        (b"a" * 20_000_000, "api.yaml is larger than 2,000,000 bytes."),
+        (b"a" * 30_000_000, "api.yaml is larger than 25,000,000 bytes."),
         (
             b"Dear all,\nplease find attached",
             wording("api-yaml-line-1-column-1"),
@@ -184,7 +184,7 @@ def test_the_preview_shows_what_was_understood_and_what_was_not_by_line(browser:
         "monitoring": (("Tracing",), 0),
     }
     left = {each.text: each.lines for each in page.context["left"]}
-    assert left[wording("trace-is-not-a-method-of")] == ((42, "trace: {responses: {}}"),)
+    assert left[wording("trace-is-not-a-method-of")] == ((42, "trace: {responses: {}}", ""),)
     assert wording("default-covers-every-other") in text(page)
     assert not Integration.objects.exists()
 

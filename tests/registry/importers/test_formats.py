@@ -74,7 +74,7 @@ def test_invisible_characters_are_taken_out_and_listed() -> None:
     [
         ("<!DOCTYPE html><html><body>openapi: 3.1.0", "web page"),
         ('<?xml version="1.0"?><definitions/>', "XML"),
-        ('{"info": {}, "item": []}', "Postman"),
+        ('{"requests": [], "order": []}', "Postman"),
         ('{"data": {"__schema": {}}}', "introspection"),
         ("apiVersion: v1\nkind: Service\n", "Kubernetes"),
     ],

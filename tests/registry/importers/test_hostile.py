@@ -52,7 +52,7 @@ HOSTILE = {
     "long fences": "`" * 1_900_000,
     "NUL": "openapi: 3.1.0\npaths: {}\n\x00",
     "half a character": "openapi: 3.1.0\n\ud800",
-    "20 MB": "openapi: 3.1.0\n" + "a" * 20_000_000,
+    "26 MB": "openapi: 3.1.0\n" + "a" * 26_000_000,
     "many paths": json.dumps({"openapi": "3.1.0", "paths": {f"/{n}": {"get": {}} for n in range(20_000)}}),
     "many channels": json.dumps({"asyncapi": "3.0.0", "channels": {f"c{n}": {} for n in range(20_000)}}),
     "open comments": 'syntax = "proto3";' + "/*" * 90_000,
@@ -168,5 +168,5 @@ def test_our_own_document_comes_back_with_unknown_fields_listed() -> None:
 
 
 def test_importers_have_names_of_their_own() -> None:
-    assert len(set(NAMES)) == len(IMPORTERS) == 7
+    assert len(set(NAMES)) == len(IMPORTERS) == 8
     assert all(isinstance(each, Importer) and each.label for each in IMPORTERS)

@@ -88,7 +88,7 @@ def test_a_selection_takes_a_tag_or_the_beginning_of_a_path() -> None:
 @pytest.mark.parametrize(
     ("text", "problem"),
     [
-        ('swagger: "2.0"\npaths: {}', "line 1, column 1: is Swagger 2.0, the format before OpenAPI 3"),
+        ('swagger: "1.2"\npaths: {}', "line 1, column 1: is Swagger 1.2, which is not supported"),
         ("info: {}\nopenapi: 4.0.0", "line 2, column 1: names no OpenAPI version 3"),
         ("openapi: 3.1.0\npaths: [a]", wording("line-2-column-1-paths-is")),
         ('{"openapi": "3.1.0",\n "paths": }', wording("line-2-column-11-expecting")),

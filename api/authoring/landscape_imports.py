@@ -1,0 +1,79 @@
+"""Import of systems and integrations from a sheet or a Backstage catalog."""
+
+from dataclasses import asdict
+
+from drf_spectacular.types import OpenApiTypes
+from rest_framework.request import Request
+from rest_framework.response import Response
+
+from api import bodies, query_params
+from api.auth import person
+from api.authoring import imports
+from api.endpoints import Endpoint, said
+from api.openapi_decorators import described, query
+from api.shapes import Shape
+from registry import permissions
+from registry.services.authoring import landscape_imports
+
+BOOLEANS = ("true", "false")
+
+
+class LandscapeItem(Shape):
+    """A team, system or integration of the file."""
+
+    slug: str
+    """The name used in URLs."""
+    name: str
+    """The display name."""
+    detail: str
+    """A team's contact, a system's team, or the sides and kind of an integration."""
+    action: landscape_imports.Action
+    """Whether it is created, exists and stays unchanged, or needs another role."""
+
+
+class ImportedLandscape(Shape):
+    """The result of an import."""
+
+    applied: bool
+    """Whether it was saved."""
+    teams: list[LandscapeItem]
+    """The teams."""
+    systems: list[LandscapeItem]
+    """The systems."""
+    integrations: list[LandscapeItem]
+    """The integrations. New ones are drafts."""
+    notes: list[str]
+    """What was guessed or not imported, and where."""
+
+
+class LandscapeImport(Endpoint):
+    """Import a landscape."""
+
+    @described(
+        ImportedLandscape,
+        "malformed",
+        "too-large",
+        "unsupported-type",
+        "invalid",
+        request=dict.fromkeys((imports.TYPES[0], "text/csv", "application/yaml"), OpenApiTypes.BINARY),
+        parameters=(imports.FILENAME, query("apply", "Whether to save the result. Default: false", BOOLEANS)),
+        operation_id="import_landscape",
+    )
+    def post(self, request: Request) -> Response:
+        """Read a CSV file, an Excel workbook, a Backstage catalog or a zip archive of these, and create what is new."""
+        by = person(request)
+        permissions.require_landscape_importer(by)
+        wanted = query_params.of(request, {"filename": (), "apply": BOOLEANS})
+        plan = landscape_imports.plan(
+            bodies.in_utf8(request._request, imports.file_in(request)), wanted["filename"], by=by
+        )
+        if applied := wanted["apply"] == "true":
+            landscape_imports.apply(plan, by=by)
+        teams, systems, integrations = (
+            [LandscapeItem(**asdict(each)) for each in items] for items in (plan.teams, plan.systems, plan.integrations)
+        )
+        return said(
+            ImportedLandscape(
+                applied=applied, teams=teams, systems=systems, integrations=integrations, notes=plan.notes
+            )
+        )

@@ -1,0 +1,151 @@
+"""Design records that are kept in files: check and compare them, and apply them."""
+
+from typing import Annotated, Literal
+
+from pydantic import Field
+from rest_framework.request import Request
+from rest_framework.response import Response
+
+from api import bodies
+from api.auth import person
+from api.authoring import records
+from api.authoring.shapes import Difference
+from api.endpoints import Endpoint, said
+from api.openapi_decorators import described
+from api.shapes import Shape, Text
+from registry import permissions
+from registry.diff import compare, is_breaking
+from registry.models import version_of
+from registry.services.authoring import plans
+from registry.services.review import applying
+
+MAX_FILES = 500
+MAX_BODY_SIZE = 20_000_000
+PROBLEMS = ("malformed", "too-large", "unsupported-type", "invalid")
+
+
+class RecordFiles(Shape):
+    """Design records as files."""
+
+    files: dict[Annotated[str, Field(max_length=300)], str] = Field(
+        max_length=MAX_FILES, examples=[{"integrations/orders-to-payments.yaml": "overview: {criticality: high}"}]
+    )
+    """The YAML or JSON text of each file by its path. The file name is the integration's slug."""
+    house_rules: str | None = Field(default=None, max_length=200_000)
+    """The text of a file with further rules."""
+    submit: bool = False
+    """Whether drafts are also submitted for review."""
+    force: bool = False
+    """Whether edits that were made to a draft in the registry are overwritten."""
+
+
+class RecordFilesToApply(RecordFiles):
+    """Design records to save."""
+
+    change_note: Text = ""
+    """What changed and why, for the reviewers. Required to submit."""
+    states: dict[str, str] = {}
+    """The `state` of each path in an earlier plan. If one has changed, nothing is saved."""
+
+
+class FileFinding(Shape):
+    """A finding with its line."""
+
+    line: int
+    """The line of the field, or of the closest part around it."""
+    code: str
+    """The rule. House rules begin with `house/`."""
+    severity: Literal["error", "warning", "hint"]
+    """An error prevents submission, a warning needs a justification, a hint is a suggestion."""
+    path: str
+    """The path of the field."""
+    message: str
+    """What is wrong."""
+    fix: str
+    """How to fix it."""
+    justification: str
+    """For a warning: the reason from the file or the last review. Empty if there is none."""
+
+
+class PlanStep(Shape):
+    """What applying one file does."""
+
+    path: str
+    """The path of the file."""
+    slug: str
+    """The integration."""
+    state: str
+    """Identifies the version that the file was compared with."""
+    action: plans.Action
+    """What is saved."""
+    submits: bool
+    """Whether a review is opened."""
+    breaking: bool
+    """Whether the file can break consumers of the version in force."""
+    obstacles: list[str]
+    """Why the file can't be applied."""
+    findings: list[FileFinding]
+    """The findings, by line."""
+    difference: Difference | None
+    """The difference from the newest version. Null if the file is invalid."""
+
+
+class RecordPlan(Shape):
+    """What applying the files does."""
+
+    items: list[PlanStep]
+    """One step for each file, by path."""
+
+
+class Plan(Endpoint):
+    """Check files."""
+
+    @described(RecordPlan, *PROBLEMS, request=RecordFiles, operation_id="plan_records")
+    def post(self, request: Request) -> Response:
+        """Check design records with all rules, and compare them with the registry. Nothing is saved."""
+        asks = bodies.shaped(request, RecordFiles, max_size=MAX_BODY_SIZE)
+        return said(RecordPlan(items=[_shape(each) for each in plans.plan(_request(asks), by=person(request))]))
+
+
+class Apply(Endpoint):
+    """Apply files."""
+
+    @described(RecordPlan, *PROBLEMS, "conflict", request=RecordFilesToApply, operation_id="apply_records")
+    def post(self, request: Request) -> Response:
+        """Save design records to drafts, and submit them if requested: all files, or none. Returns what was done."""
+        permissions.require_importer(person(request))
+        asks = bodies.shaped(request, RecordFilesToApply, max_size=MAX_BODY_SIZE)
+        steps = applying.apply(_request(asks), states=asks.states, change_note=asks.change_note, by=person(request))
+        return said(RecordPlan(items=[_shape(each) for each in steps]))
+
+
+def _request(asks: RecordFiles) -> plans.Request:
+    return plans.Request(asks.files, asks.house_rules, asks.submit, asks.force)
+
+
+def _shape(step: plans.Step) -> PlanStep:
+    findings = [
+        FileFinding(
+            line=line,
+            code=each.code,
+            severity=each.severity.value,
+            path=each.path,
+            message=each.message,
+            fix=each.fix,
+            justification=step.justifications.get(each.key, ""),
+        )
+        for line, each in step.findings
+    ]
+    old = version_of(step.current) if step.current else None
+    in_force = step.current.integration.in_force if step.current else None
+    return PlanStep(
+        path=step.path,
+        slug=step.slug,
+        state=step.state,
+        action=step.action,
+        submits=step.submits,
+        breaking=bool(in_force and step.file and is_breaking(compare(in_force.record, step.file.record))),
+        obstacles=step.obstacles,
+        findings=findings,
+        difference=records.difference_shape(old, step.file.record, "file") if step.file else None,
+    )

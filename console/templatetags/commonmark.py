@@ -1,0 +1,19 @@
+"""Renders the Markdown in API descriptions."""
+
+from django import template
+from django.utils.safestring import SafeString
+from markdown_it import MarkdownIt
+
+register = template.Library()
+_MARKDOWN = MarkdownIt("js-default").disable("image")
+
+
+@register.filter
+def commonmark(text: str) -> SafeString:
+    """HTML is escaped, images are not loaded, and headings stay below those of the page."""
+    tokens = _MARKDOWN.parse(text)
+    for each in tokens:
+        each.attrs.pop("style", None)
+        if each.type in ("heading_open", "heading_close"):
+            each.tag = "h3"
+    return SafeString(_MARKDOWN.renderer.render(tokens, _MARKDOWN.options, {}))

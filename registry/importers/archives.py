@@ -1,0 +1,101 @@
+"""Packs files into a zip archive, and unpacks one in memory within limits."""
+
+import io
+import posixpath
+import unicodedata
+import zipfile
+import zlib
+from collections.abc import Iterable
+
+from .files import MAX_FILE_SIZE, refuse
+
+__all__ = ["MAX_FILES", "clean_path", "is_clutter", "is_zip", "packed", "unpacked"]
+
+MAX_FILES = 5_000
+MAX_PATH_LENGTH = 300
+MAX_ARCHIVE_SIZE = MAX_FILE_SIZE + MAX_FILES * 1_000
+"""Leaves room for the headers that `packed` adds."""
+CLUTTER = frozenset({"__MACOSX", ".DS_Store", "Thumbs.db", "desktop.ini", ".git", "node_modules"})
+_DAMAGE = (zipfile.BadZipFile, zlib.error, EOFError, OSError, ValueError, RuntimeError, OverflowError)
+
+
+def is_zip(content: bytes) -> bool:
+    return content.startswith(b"PK\x03\x04")
+
+
+def is_clutter(path: str) -> bool:
+    """Whether an operating system or a tool added the file to a folder."""
+    return any(step in CLUTTER or step.startswith("._") for step in path.split("/"))
+
+
+def clean_path(path: str) -> str:
+    """Return a relative path with forward slashes that stays inside its folder."""
+    printable = "".join(filter(str.isprintable, unicodedata.normalize("NFC", path))).replace("\\", "/")
+    return posixpath.normpath("/" + printable[-MAX_PATH_LENGTH:].lstrip("/")).lstrip("/")
+
+
+def packed(files: Iterable[tuple[str, bytes]]) -> bytes:
+    """Return an archive. The same files always give the same bytes."""
+    buffer = io.BytesIO()
+    with zipfile.ZipFile(buffer, "w") as archive:
+        for name, content in sorted(_by_path(files).items()):
+            member = zipfile.ZipInfo(name)
+            member.external_attr = 0o644 << 16
+            archive.writestr(member, content)
+    return buffer.getvalue()
+
+
+def unpacked(content: bytes) -> dict[str, bytes]:
+    """Return the files of an archive by path. Raises InvalidRecord."""
+    if len(content) > MAX_ARCHIVE_SIZE:
+        refuse(f"is {len(content):,} bytes long; the limit is {MAX_FILE_SIZE:,}", "Leave out what is not needed.")
+    try:
+        archive = zipfile.ZipFile(io.BytesIO(content))
+    except _DAMAGE:
+        refuse("is a zip archive that is damaged or incomplete", "Create or download it again.")
+    with archive:
+        members = [each for each in archive.infolist() if _is_wanted(each.filename)]
+        _check_size(members)
+        return _by_path((_name(each), _content(archive, each)) for each in members)
+
+
+def _is_wanted(name: str) -> bool:
+    return not name.endswith(("/", "\\")) and not is_clutter(name.replace("\\", "/"))
+
+
+def _check_size(members: list[zipfile.ZipInfo]) -> None:
+    if len(members) > MAX_FILES:
+        refuse(f"contains {len(members):,} files; the limit is {MAX_FILES:,}", "Leave out what is not needed.")
+    if (size := sum(each.file_size for each in members)) > MAX_FILE_SIZE:
+        refuse(f"has {size:,} bytes when unpacked; the limit is {MAX_FILE_SIZE:,}", "Leave out what is not needed.")
+
+
+def _name(member: zipfile.ZipInfo) -> str:
+    """macOS writes names in UTF-8 without saying so."""
+    try:
+        return member.filename.encode("cp437").decode()
+    except UnicodeError:
+        return member.filename
+
+
+def _content(archive: zipfile.ZipFile, member: zipfile.ZipInfo) -> bytes:
+    name = clean_path(member.filename)
+    if member.flag_bits & 1:
+        refuse("is protected by a password", "Create the archive without one.", name)
+    # Other methods unpack without a limit, whatever size the archive states.
+    if member.compress_type not in (zipfile.ZIP_STORED, zipfile.ZIP_DEFLATED):
+        refuse("is compressed with an unsupported method", "Create the archive with Deflate.", name)
+    try:
+        with archive.open(member) as file:
+            return file.read(member.file_size + 1)
+    except _DAMAGE:
+        refuse("is damaged", "Create or download the archive again.", name)
+
+
+def _by_path(files: Iterable[tuple[str, bytes]]) -> dict[str, bytes]:
+    found: dict[str, bytes] = {}
+    for name, content in files:
+        path = clean_path(name) or "file"
+        if found.setdefault(path, content) != content:
+            refuse("is the name of two different files", "Import their folder, or rename one.", path)
+    return found

@@ -1,0 +1,106 @@
+"""Files that are imported together, and how one finds another."""
+
+import posixpath
+import unicodedata
+from collections import defaultdict
+from collections.abc import Callable, Iterator, Mapping
+from contextlib import contextmanager
+from dataclasses import dataclass, field, replace
+from urllib.parse import unquote
+
+from ..record import characters
+from ..record.findings import InvalidRecord
+from . import archives
+from .files import refuse, text_in
+
+__all__ = ["Folder", "MainFile", "in_file", "stem"]
+
+
+class Folder:
+    """Files by path. `fetch` returns further files when they are first needed, or None if they don't exist."""
+
+    def __init__(
+        self, files: Mapping[str, bytes], fetch: Callable[[str], bytes | None] | None = None, *, main: str | None = None
+    ) -> None:
+        self.files = dict(files)
+        self.main = next(iter(files)) if len(files) == 1 else main
+        """The file to start from, if there is no choice."""
+        self._fetch = fetch
+        self._absent: set[str] = set()
+        self._by_name: dict[str, list[str]] = defaultdict(list)
+        for path in files:
+            self._by_name[posixpath.basename(path).casefold()].append(path)
+
+    @classmethod
+    def of(cls, content: bytes, filename: str) -> "Folder":
+        """Return the files of a zip archive, or else a folder with this one file."""
+        if not archives.is_zip(content):
+            return cls({archives.clean_path(filename): content})
+        files = archives.unpacked(content)
+        if "[Content_Types].xml" in files or "META-INF/manifest.xml" in files:
+            fix = "Save a document as Markdown. Import a sheet of systems and integrations under Systems → Import."
+            refuse("is an Office document", fix)
+        return cls(files)
+
+    def has(self, path: str) -> bool:
+        if self._fetch and path not in self.files and path not in self._absent and archives.clean_path(path) == path:
+            content = self._fetch(path)
+            if content is None:
+                self._absent.add(path)
+            else:
+                self.files[path] = content
+        return path in self.files
+
+    def namesake(self, path: str) -> str | None:
+        """Return the only file with the same name. Files that are chosen together arrive without their folders."""
+        found = self._by_name.get(posixpath.basename(path).casefold(), [])
+        return found[0] if len(found) == 1 else None
+
+    def text(self, path: str) -> str:
+        with in_file(path):
+            return text_in(self.files[path])
+
+
+@dataclass(slots=True)
+class MainFile:
+    """The file that an import starts from, and the files that it has needed so far."""
+
+    folder: Folder
+    path: str
+    used: set[str] = field(default_factory=set)
+    guesses: dict[str, str] = field(default_factory=dict)
+    """References that only matched by file name, with the file that was used."""
+    missing: list[tuple[str, int | None, str]] = field(default_factory=list)
+    """References to files that don't exist: the referring file, its line, and the reference."""
+
+    def find(self, reference: str, origin: str, *, from_any_parent: bool = False) -> str | None:
+        """Return the file that a reference in the file `origin` leads to."""
+        wanted = unicodedata.normalize("NFC", unquote(reference)).replace("\\", "/")
+        steps = origin.split("/")[:-1]
+        depths = range(len(steps) + 1) if from_any_parent else [len(steps)]
+        paths = [] if "://" in wanted else [posixpath.normpath(posixpath.join(*steps[:n], wanted)) for n in depths]
+        if found := next(filter(self.folder.has, paths), None):
+            return found
+        namesake = self.folder.namesake(wanted)
+        if namesake is None or namesake == origin:
+            return None
+        self.guesses[reference] = namesake
+        return namesake
+
+    def text(self, path: str) -> str:
+        """Return the text of a file, which thereby becomes part of the description."""
+        self.used.add(path)
+        return characters.without(self.folder.text(path))
+
+
+def stem(path: str) -> str:
+    return posixpath.splitext(posixpath.basename(path))[0]
+
+
+@contextmanager
+def in_file(path: str) -> Iterator[None]:
+    """Name the file in problems that have no place yet."""
+    try:
+        yield
+    except InvalidRecord as refused:
+        raise InvalidRecord([replace(each, path=each.path or path) for each in refused.problems]) from None

@@ -1,0 +1,36 @@
+"""Imports many systems and integrations at once, from spreadsheets and Backstage catalogs."""
+
+from collections.abc import Mapping
+
+from .. import archives
+from ..files import refuse
+from ..folders import Folder, in_file
+from . import backstage, sheets, tables
+from .model import Landscape, Names, NewIntegration
+
+__all__ = ["Landscape", "NewIntegration", "read"]
+
+SHEETS = (".csv", ".tsv", ".xlsx", ".xlsm", ".xls", ".ods")
+CATALOGS = (".yaml", ".yml", ".json")
+
+
+def read(content: bytes, filename: str, systems: Mapping[str, str], teams: Mapping[str, str]) -> Landscape:
+    """Read a file or zip archive. `systems` and `teams` are the known names by slug. Raises InvalidRecord."""
+    landscape = Landscape(Names(systems), Names(teams))
+    files = archives.unpacked(content) if archives.is_zip(content) else {}
+    folder = Folder(files if files and not tables.is_workbook(files) else {filename: content})
+    catalogs, found = [], list[tables.Table]()
+    for path, each in sorted(folder.files.items()):
+        is_alone, name = path == folder.main, path.lower()
+        if (is_alone or name.endswith(CATALOGS)) and backstage.is_catalog(each):
+            catalogs.append(path)
+        elif name.endswith(SHEETS) or (is_alone and not name.endswith(CATALOGS)):
+            with in_file(path):
+                found += tables.tables_in(each, path, landscape)
+    sheets.read(found, landscape)
+    backstage.read(folder, catalogs, landscape)
+    if not (landscape.systems or landscape.teams):
+        refuse(
+            "contains no systems or integrations", "Choose a sheet with rows below its header, or a catalog-info.yaml."
+        )
+    return landscape

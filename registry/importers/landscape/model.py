@@ -1,0 +1,128 @@
+"""The teams, systems and integrations that files describe."""
+
+import re
+from collections.abc import Mapping
+from dataclasses import dataclass, field
+from typing import Any, NamedTuple
+
+from ... import names
+from ...record import characters
+from ..base import Description
+from ..files import refuse
+from ..fitting import line
+
+MAX_INTEGRATIONS = 1_000
+MAX_NAMES = 2_000
+_SLUG = re.compile(r"[a-z0-9](?:[a-z0-9.-]{0,98}[a-z0-9])?")
+
+
+class Place(NamedTuple):
+    """A file, and a line or row in it."""
+
+    file: str
+    position: str = ""
+
+    def __str__(self) -> str:
+        return ", ".join(filter(None, self))
+
+
+def squashed(name: str) -> str:
+    """Return what all spellings of a name have in common: Web Shop, web-shop and WebShop are the same."""
+    return re.sub(r"[\W_]", "", (names.spelled(name) or name).casefold())
+
+
+def title(value: Any) -> str:
+    return characters.without(line(value, 200) or "")
+
+
+def slug_of(name: str, place: Place) -> str:
+    slug = name if _SLUG.fullmatch(name) else names.slug(name)
+    if not slug:
+        refuse(
+            f"{place.position}: no short name can be made from “{name[:80]}”",
+            "Give it an ID in Latin letters.",
+            place.file,
+        )
+    return slug
+
+
+class Names:
+    """Finds the slug of a system or team by any spelling of its slug or name."""
+
+    def __init__(self, known: Mapping[str, str]) -> None:
+        self._known = set(known)
+        self._by_slug = {squashed(slug): slug for slug in known}
+        self._by_name = {squashed(name): slug for slug, name in known.items()}
+
+    def find(self, name: str) -> str | None:
+        return name if name in self._known else self._by_slug.get(squashed(name)) or self._by_name.get(squashed(name))
+
+    def add(self, name: str, place: Place, identifier: str = "") -> str:
+        slug = self.find(identifier or name) or slug_of(identifier or name, place)
+        self._by_slug.setdefault(squashed(slug), slug)
+        self._by_name.setdefault(squashed(name), slug)
+        return slug
+
+
+@dataclass(slots=True)
+class NewIntegration:
+    """An integration whose parties are added to its document when their teams are known."""
+
+    name: str
+    place: Place
+    parties: dict[str, str] = field(default_factory=dict)
+    """The role of each system."""
+    document: dict[str, Any] = field(default_factory=dict)
+    descriptions: list[Description] = field(default_factory=list)
+
+
+@dataclass(slots=True)
+class Landscape:
+    """All by slug. Teams have a name and a contact; systems a name, a description and a team."""
+
+    system_names: Names
+    team_names: Names
+    teams: dict[str, dict[str, str]] = field(default_factory=dict)
+    systems: dict[str, dict[str, str]] = field(default_factory=dict)
+    integrations: dict[str, NewIntegration] = field(default_factory=dict)
+    notes: dict[str, list[Place]] = field(default_factory=dict)
+    """What was guessed or not imported, and where."""
+
+    def note(self, place: Place, text: str) -> None:
+        self.notes.setdefault(text, []).append(place)
+
+    def team(self, name: str, place: Place, identifier: str = "", **values: str) -> str:
+        return self._add(self.teams, self.team_names.add(name, place, identifier), name, place, values) if name else ""
+
+    def system(self, name: str, place: Place, identifier: str = "", **values: str) -> str:
+        return self._add(self.systems, self.system_names.add(name, place, identifier), name, place, values)
+
+    def integration(
+        self, consumers: list[str], providers: list[str], place: Place, name: str = "", identifier: str = ""
+    ) -> NewIntegration:
+        """Return the integration with this name, or else the one between these systems."""
+        slug = slug_of(identifier or name or f"{consumers[0][:48]}-to-{providers[0][:48]}", place)
+        name = name or title(f"{self.systems[consumers[0]]['name']} to {self.systems[providers[0]]['name']}")
+        found = self.integrations.setdefault(slug, NewIntegration(name, place))
+        parties = dict.fromkeys(consumers, "consumer") | dict.fromkeys(providers, "provider")
+        if found.parties and found.parties != parties:
+            self.note(place, f"{found.name} is named again with other systems. They are joined in one integration.")
+        found.parties |= parties | found.parties
+        _check_count(len(self.integrations), MAX_INTEGRATIONS, "integrations", place)
+        return found
+
+    def fill(self, target: dict[str, Any], values: Mapping[str, Any], name: str, place: Place) -> None:
+        """Add values. The first one of a field is kept."""
+        for each, value in values.items():
+            if value and target.setdefault(each, value) != value:
+                self.note(place, f"{name} already has another {each}. The first one is kept.")
+
+    def _add(self, kept: dict[str, dict[str, str]], slug: str, name: str, place: Place, values: dict[str, str]) -> str:
+        self.fill(kept.setdefault(slug, {"name": title(name)}), values, slug, place)
+        _check_count(len(kept), MAX_NAMES, "systems or teams", place)
+        return slug
+
+
+def _check_count(count: int, limit: int, what: str, place: Place) -> None:
+    if count > limit:
+        refuse(f"{place.position}: there are more than {limit:,} {what}", "Import the file in parts.", place.file)

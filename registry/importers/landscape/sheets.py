@@ -1,0 +1,217 @@
+"""Reads tables of systems and of integrations."""
+
+import itertools
+import re
+from collections import defaultdict
+from collections.abc import Iterator
+
+from ...record.base import MAX_LIST_LENGTH
+from ..files import refuse
+from ..fitting import line, unique
+from . import spellings
+from .model import Landscape, NewIntegration, Place, title
+from .spellings import choice, column_of, header_score
+from .tables import MAX_TITLE_ROWS, Table
+
+Row = defaultdict[str, str]
+MAX_SYSTEMS_IN_CELL = 30
+OF_SYSTEMS = ("system", "name", "id", "description", "team", "contact")
+OF_INTEGRATIONS = ("integration", "name", "id", "description", "protocol", "type", "criticality", "project", "topic")
+PAIRS = (("consumer", "provider"), ("source", "target"))
+HEADER_FIX = "Name the columns Consumer and Provider, or Source and Target. For a list of systems, name one System."
+DIRECTION = (
+    "The source is read as the caller, but for events and files as the provider."
+    " To decide this yourself, name the columns Consumer and Provider."
+)
+_NO_VALUE = re.compile(r"[-–—?]+|#?n/?a|n\.a\.|tb[dc]|none|null|nan|unknown|\\N", re.IGNORECASE)
+_ERROR = re.compile(r"#(?:REF!|VALUE!|NAME\?|DIV/0!|NUM!)")
+_REMARK = re.compile(r"(?:(?:grand |sub)?totals?|sum|summe|gesamt)[\s:\d]*|(?:# |//).*|\(?\d+ rows?\b.*", re.IGNORECASE)
+
+
+def read(tables: list[Table], landscape: Landscape) -> None:
+    """Systems are read first, so that integrations can use their names and IDs."""
+    starts = [_header_index(each) for each in tables]
+    if tables and all(each is None for each in starts):
+        refuse(f"has no known header in its first {MAX_TITLE_ROWS} rows", HEADER_FIX, tables[0].place.file)
+    rows: list[tuple[Place, Row]] = []
+    for table, start in zip(tables, starts, strict=True):
+        if start is not None:
+            rows += _rows(table, start, landscape)
+        elif table.rows:
+            landscape.note(table.place, f"This sheet has no known header, and is not imported. {HEADER_FIX}")
+    for place, row in sorted(rows, key=lambda each: _is_integration(each[1])):
+        (_integration if _is_integration(row) else _system)(row, place, landscape)
+
+
+def _is_integration(row: Row) -> bool:
+    return "consumer" in row or "source" in row
+
+
+def _header_index(table: Table) -> int | None:
+    scores = [min(header_score(cells), 2) for _, cells in table.rows[:MAX_TITLE_ROWS]]
+    widths = [sum(map(bool, cells)) for _, cells in table.rows[:MAX_TITLE_ROWS]]
+    # A single known word above a wider table is its title.
+    ranks = [score if width > 1 or max(widths) == 1 else 0 for score, width in zip(scores, widths, strict=True)]
+    return ranks.index(max(ranks)) if any(ranks) else None
+
+
+def _rows(table: Table, start: int, landscape: Landscape) -> Iterator[tuple[Place, Row]]:
+    """Yield the rows below a header. Another header may follow an empty row."""
+    header: list[str] = []
+    columns: dict[str, int] = {}
+    is_after_gap = True
+    for place, cells in table.rows[:start]:
+        if sum(map(bool, cells)) > 1:
+            landscape.note(place, "Rows above the header are not imported.")
+    for place, cells in table.rows[start:]:
+        filled = [each for each in cells if each]
+        if not header or (is_after_gap and header_score(cells) > max(1, len(filled) / 2)):
+            header, columns = cells, _columns(cells, place, landscape)
+        elif filled and cells != header:
+            if _REMARK.fullmatch(filled[0]) or (
+                len(filled) == 1 < len(columns) and _is_sentence(filled[0], is_after_gap)
+            ):
+                landscape.note(place, f"“{line(filled[0], 60)}” looks like a heading or remark, and is not imported.")
+            else:
+                _check_width(cells, header, place, table, landscape)
+                yield place, _values(cells, columns, place)
+        is_after_gap = not filled
+
+
+def _is_sentence(cell: str, is_after_gap: bool) -> bool:
+    return is_after_gap or ":" in cell or cell.count(" ") > 3
+
+
+def _check_width(cells: list[str], header: list[str], place: Place, table: Table, landscape: Landscape) -> None:
+    if table.is_text and any(cells[len(header) :]):
+        refuse(
+            f"{place.position}: has more cells than the header",
+            "Put text that contains the separator in quotes.",
+            place.file,
+        )
+    if any(cell and not heading for cell, heading in zip(cells, header, strict=False)):
+        landscape.note(place, "Cells in a column without a header are not imported.")
+
+
+def _values(cells: list[str], columns: dict[str, int], place: Place) -> Row:
+    row: Row = defaultdict(str)
+    for name, index in columns.items():
+        cell = cells[index] if index < len(cells) else ""
+        if _ERROR.fullmatch(cell):
+            refuse(f"{place.position}: the {name} is {cell}", "Correct the formula.", place.file)
+        row[name] = "" if _NO_VALUE.fullmatch(cell) else cell
+    return row
+
+
+def _columns(header: list[str], place: Place, landscape: Landscape) -> dict[str, int]:
+    named = [column_of(each) for each in header]
+    pair = next((each for each in PAIRS if set(each) <= set(named)), ())
+    if not pair and (
+        "system" not in named and ("name" not in named or {"protocol", *PAIRS[0], *PAIRS[1]} & set(named))
+    ):
+        refuse(f"{place.position}: the header doesn't name both sides of an integration", HEADER_FIX, place.file)
+    wanted = (*pair, *(f"{each} team" for each in pair), *OF_INTEGRATIONS) if pair else OF_SYSTEMS
+    columns: dict[str, int] = {}
+    for index, (name, heading) in enumerate(zip(named, header, strict=True)):
+        if name in pair and name in columns:
+            refuse(f"{place.position}: two columns name the {name}", "Rename or remove one.", place.file)
+        if name in wanted and name not in columns:
+            columns[name] = index
+        elif heading:
+            landscape.note(place, f"The column “{line(heading, 60)}” is not imported.")
+    if "source" in columns:
+        landscape.note(place, DIRECTION)
+    return columns
+
+
+def _identifier(row: Row) -> str:
+    """A running number would make a poor address."""
+    return row["id"] if any(map(str.isalpha, row["id"])) else ""
+
+
+def _system(row: Row, place: Place, landscape: Landscape) -> None:
+    name = row["name"] or row["system"] or _identifier(row)
+    if not name:
+        landscape.note(place, "This row names no system, and is not imported.")
+        return
+    if row["contact"] and not row["team"]:
+        landscape.note(place, "A contact without a team is not imported.")
+    team = landscape.team(row["team"], place, contact=title(row["contact"]))
+    slug = landscape.system(name, place, _identifier(row) or row["system"], description=row["description"], team=team)
+    if row["id"]:
+        landscape.system_names.add(row["id"], place, slug)
+
+
+def _integration(row: Row, place: Place, landscape: Landscape) -> None:
+    protocol, kind, criticality = _choices(row, place, landscape)
+    sides = PAIRS[0] if "consumer" in row else PAIRS[1][:: -1 if kind in ("asynchronous", "file_based") else 1]
+    if missing := [each for each in sides if not row[each].strip(",; \n")]:
+        landscape.note(place, f"This row has no {missing[0]}, and is not imported.")
+        return
+    consumers, providers = (_systems(row[each], row[f"{each} team"], place, landscape) for each in sides)
+    if set(consumers) & set(providers):
+        landscape.note(place, "This row has the same system on both sides, and is not imported.")
+        return
+    made = landscape.integration(
+        consumers, providers, place, title(row["integration"] or row["name"]), _identifier(row)
+    )
+    overview = {
+        "type": kind,
+        "criticality": criticality,
+        "purpose": row["description"],
+        "project": title(row["project"]),
+    }
+    landscape.fill(made.document.setdefault("overview", {}), overview, made.name, place)
+    if protocol not in ("", "events"):
+        _add_contracts(made, protocol, consumers, providers)
+    topic = {"name": line(row["topic"]), "producer": providers[0]}
+    if row["topic"] and topic not in made.document.setdefault("topics", []):
+        made.document["topics"].append(topic)
+
+
+def _choices(row: Row, place: Place, landscape: Landscape) -> tuple[str, str, str]:
+    """Return the protocol, type and criticality. People put protocols and types in either column."""
+    protocols, types = (
+        {each: choice(row[each], words) for each in ("protocol", "type")}
+        for words in (spellings.PROTOCOLS, spellings.TYPES)
+    )
+    protocol, criticality = (
+        protocols["protocol"] or protocols["type"],
+        choice(row["criticality"], spellings.CRITICALITIES),
+    )
+    for name, found, valid in (
+        (
+            "protocol",
+            protocols["protocol"] or types["protocol"],
+            "REST, gRPC, GraphQL, WebSocket, AMQP, events or file",
+        ),
+        ("type", protocols["type"] or types["type"], "synchronous, asynchronous, bidirectional or file-based"),
+        ("criticality", criticality, "critical, high, medium or low"),
+    ):
+        if row[name] and not found:
+            landscape.note(place, f"The {name} “{line(row[name], 60)}” is unknown, and is left empty. Write {valid}.")
+    return protocol, types["type"] or types["protocol"] or spellings.TYPE_OF_PROTOCOL.get(protocol, ""), criticality
+
+
+def _systems(cell: str, team: str, place: Place, landscape: Landscape) -> list[str]:
+    named = (
+        [cell]
+        if landscape.system_names.find(cell)
+        else [each.strip() for each in re.split("[,;\n]", cell) if each.strip()]
+    )
+    if len(named) > MAX_SYSTEMS_IN_CELL:
+        refuse(
+            f"{place.position}: a cell names more than {MAX_SYSTEMS_IN_CELL} systems", "Use several rows.", place.file
+        )
+    if len(named) > 1:
+        landscape.note(place, f"“{line(cell, 60)}” is read as {len(named)} systems.")
+    return [landscape.system(each, place, team=landscape.team(team, place)) for each in named]
+
+
+def _add_contracts(made: NewIntegration, protocol: str, consumers: list[str], providers: list[str]) -> None:
+    contracts = made.document.setdefault("contracts", [])
+    for consumer, provider in itertools.product(consumers, providers):
+        contract = {"protocol": protocol, "consumer": consumer, "provider": provider}
+        if len(contracts) <= MAX_LIST_LENGTH and not any(contract.items() <= each.items() for each in contracts):
+            name = unique(f"{provider[:80]}-{protocol}", {each["name"] for each in contracts})
+            contracts.append({"name": name, **contract})

@@ -1,0 +1,95 @@
+"""The words that people use in the headers and cells of their sheets."""
+
+import re
+from collections.abc import Sequence
+
+from .model import squashed
+
+
+def _by_word(words: dict[str, str]) -> dict[str, str]:
+    return {squashed(word): meaning for meaning, listed in words.items() for word in (meaning, *listed.split(","))}
+
+
+SIDES = _by_word(
+    {
+        "consumer": "consumers, consuming, consumed by, client, caller, calling, subscriber, subscribers, used by",
+        "provider": "providers, providing, provided by, server, callee, called, producer, publisher",
+        "source": "from, sender, sending, origin, src, Quelle, Quell, von",
+        "target": "targets, to, receiver, receiving, recipient, destination, dest, Ziel, nach, Empfänger",
+    }
+)
+COLUMNS = _by_word(
+    {
+        "name": "title, display name, Bezeichnung",
+        "id": "slug, short name, key, code, system id, application id, app id, integration id, interface id, Kürzel",
+        "system": "systems, application, applications, app, service, component, Anwendung",
+        "integration": "interface, flow, data flow, Schnittstelle",
+        "team": "owner, owned by, owning team, owner team, responsible team, system owner, squad, Verantwortlich",
+        "contact": "email, team contact, team email, contact email, Kontakt",
+        "description": "purpose, business purpose, summary, Beschreibung, Zweck",
+        "protocol": "technology, transport, Protokoll, Technologie",
+        "type": "integration type, interface type, pattern, style, mode, sync/async, Typ, Art",
+        "criticality": "business criticality, priority, importance, tier, Kritikalität, Priorität",
+        "project": "programme, program, Projekt",
+        "topic": "queue, topic/queue",
+    }
+)
+PROTOCOLS = _by_word(
+    {
+        "rest": "restful, http, https, openapi, odata, webhook",
+        "grpc": "protobuf",
+        "graphql": "gql",
+        "websocket": "websockets, ws, wss",
+        "amqp": "rabbitmq, rabbit",
+        "file": "files, sftp, ftp, ftps, csv, s3, Datei",
+        "events": "event, kafka, nats, sqs, sns, pubsub, mqtt, jms, mq, queue, messaging, asyncapi",
+    }
+)
+TYPES = _by_word(
+    {
+        "synchronous": "sync, request/response, request/reply, synchron",
+        "asynchronous": "async, event-driven, asynchron",
+        "bidirectional": "two-way, both",
+        "file_based": "batch, file transfer",
+    }
+)
+CRITICALITIES = _by_word(
+    {
+        "critical": "very high, kritisch, sehr hoch",
+        "high": "H, hoch",
+        "medium": "M, med, moderate, normal, mittel",
+        "low": "L, niedrig, gering",
+    }
+)
+TYPE_OF_PROTOCOL = {
+    **dict.fromkeys(("rest", "grpc", "graphql"), "synchronous"),
+    **dict.fromkeys(("amqp", "events"), "asynchronous"),
+    "websocket": "bidirectional",
+    "file": "file_based",
+}
+FILLERS = frozenset(
+    {"api", "json", "apache", "aws", "business", "mission", "transfer", "topic", "over", "via", "based"}
+)
+"""Words that don't change the meaning of a choice, as in “REST API”."""
+_SIDE = re.compile(rf"({'|'.join(SIDES)})(?:systems?|applications?|apps?|services?)?(?:name)?(team|owner)?")
+
+
+def column_of(heading: str) -> str:
+    """Return what a column contains, or "" if it is unknown."""
+    word = squashed(re.sub(r"\(.*?\)", "", heading[:100]))
+    if side := _SIDE.fullmatch(word):
+        return SIDES[side[1]] + (" team" if side[2] else "")
+    return COLUMNS.get(word) or COLUMNS.get(word.removesuffix("name"), "")
+
+
+def header_score(cells: Sequence[str]) -> int:
+    """Return the number of known columns, or 0 if a table can't have this header."""
+    known = set(map(column_of, cells)) - {""}
+    return len(known) if known & {"name", "system", "integration", *SIDES.values()} else 0
+
+
+def choice(text: str, meanings: dict[str, str]) -> str:
+    """Return the meaning of a cell if all its words agree, as in “1 - High” or “HTTPS/REST”. Otherwise return ""."""
+    words = [each for each in re.findall(r"[^\W_]+", text.casefold()) if each not in FILLERS and not each.isdigit()]
+    found = {meanings.get(squashed(each), "") for each in words}
+    return meanings.get(squashed(text)) or (found.pop() if len(found) == 1 else "")

@@ -1,0 +1,120 @@
+"""Follows `$ref` from one JSON or YAML file to others, so that importers see a single source."""
+
+from collections import deque
+from collections.abc import Iterator
+from typing import Any
+
+from .base import OTHER_FILE, Path, pointer
+from .files import refuse
+from .folders import MainFile, in_file, stem
+from .source import Source, read_source
+
+__all__ = ["linked_source"]
+
+PLAIN_TEXT = (".md", ".markdown", ".txt", ".html", ".xml", ".xsd", ".proto", ".graphql", ".csv")
+CODE_SAMPLES = ("x-codeSamples", "x-code-samples")
+
+
+def linked_source(text: str, main: MainFile | None) -> Source:
+    """Parse `text` and the files that it refers to. Raises InvalidRecord for a broken file or a cycle."""
+    source = read_source(text)
+    if main is not None and "$ref" in text:
+        _Linking(source, main).link()
+    return source
+
+
+class _Linking:
+    def __init__(self, source: Source, main: MainFile) -> None:
+        self.source = source
+        self.main = main
+        self.waiting: deque[tuple[str, Path, Any]] = deque([(main.path, (), source.value)])
+        self.crossings: list[tuple[Path, dict[str, Any]]] = []
+
+    def link(self) -> None:
+        while self.waiting:
+            file, root, value = self.waiting.popleft()
+            for path, holder in _holders(value, root):
+                self.rewrite(file, path, holder)
+        self.refuse_cycles()
+        if isinstance(self.source.value, dict):
+            self.include(self.source.value, ())
+            for section in ("info", "components"):
+                if isinstance(self.source.value.get(section), dict):
+                    self.include(self.source.value[section], (section,))
+
+    def rewrite(self, file: str, path: Path, holder: dict[str, Any]) -> None:
+        if isinstance(written := holder.get("$ref"), str):
+            holder["$ref"] = self.local(written, file, path)
+            if not written.startswith("#"):
+                self.crossings.append((path, holder))
+        if path[-1:] == ("discriminator",) and isinstance(mapping := holder.get("mapping"), dict):
+            for name, target in mapping.items():
+                if isinstance(target, str) and ("/" in target or target.endswith((".yaml", ".yml", ".json"))):
+                    mapping[name] = self.local(target, file, path)
+
+    def local(self, reference: str, file: str, path: Path) -> str:
+        """Return the reference as `Source.resolve` reads it, or unchanged if its file is missing."""
+        address, _, fragment = reference.partition("#")
+        target = self.main.find(address, file) if address else file
+        if target is None:
+            if ":" not in address:
+                self.main.missing.append((file, self.source.line_at((*path, "$ref")), address))
+            return reference
+        if target == self.main.path:
+            return f"#{fragment}"
+        # Schemas and messages are named after the last step of their location.
+        root = (OTHER_FILE, target, stem(target))
+        if target not in self.source.others:
+            self.source.others[target] = other = self.parsed(target, path)
+            self.waiting.append((target, root, other.value))
+        inside = fragment if fragment[:1] in ("", "/") else f"/{fragment}"
+        return f"#{pointer(root).replace('%', '%25')}{inside.rstrip('/')}"
+
+    def parsed(self, file: str, path: Path) -> Source:
+        text = self.main.text(file)
+        is_sample = any(step in CODE_SAMPLES for step in path) and path[-1] == "source"
+        if is_sample or file.lower().endswith(PLAIN_TEXT):
+            return Source(text, dict)
+        with in_file(file):
+            return read_source(text, is_one_of_many=True)
+
+    def refuse_cycles(self) -> None:
+        """Refuse references that only lead to each other. A schema may contain itself."""
+        sound: set[Path] = set()
+        for start, holder in self.crossings:
+            trail: dict[Path, None] = {}
+            found: tuple[Any, Path] | None = (holder, start)
+            while found and found[1] not in sound and (reference := _reference(found[0])):
+                if found[1] in trail:
+                    files = [self.source.file_at(each) or self.main.path for each in (*trail, found[1])]
+                    line = self.source.line_at((*start, "$ref")) or 1
+                    message = f"line {line}: $ref leads in a circle: {' → '.join(files[-10:])}"
+                    refuse(message, "Replace one of these references with the content.", files[0])
+                trail[found[1]] = None
+                found = self.source.resolve(reference)
+            sound.update(trail)
+
+    def include(self, holder: dict[str, Any], path: Path) -> None:
+        """Insert whole sections, as in `paths: {$ref: paths.yaml}`, which bundlers accept."""
+        for name, value in holder.items():
+            target, at = self.source.followed(value, ())
+            if at[:1] == (OTHER_FILE,):
+                beside = {field: each for field, each in value.items() if field != "$ref"}
+                holder[name] = target | beside if isinstance(target, dict) else target
+                self.source.moved[*path, name] = at
+
+
+def _reference(value: Any) -> str:
+    found = value.get("$ref") if isinstance(value, dict) else None
+    return found if isinstance(found, str) else ""
+
+
+def _holders(value: Any, root: Path) -> Iterator[tuple[Path, dict[str, Any]]]:
+    """Yield the mappings that may contain references, in the order of the file."""
+    waiting = [(root, value)] if isinstance(value, dict | list) else []
+    while waiting:
+        path, here = waiting.pop()
+        if isinstance(here, dict) and ("$ref" in here or "mapping" in here):
+            yield path, here
+        inside = here.items() if isinstance(here, dict) else enumerate(here)
+        waiting += reversed([((*path, step), each) for step, each in inside if each and isinstance(each, dict | list)])

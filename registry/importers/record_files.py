@@ -1,0 +1,59 @@
+"""Reads design records and house rules that are kept in Git. Unlike an import, nothing invalid is left out."""
+
+from contextlib import suppress
+from dataclasses import dataclass, replace
+
+from ..record import DesignRecord, documents, pointers
+from ..record.findings import InvalidRecord, Problem
+from ..rules import house
+from .source import Source, read_source
+
+__all__ = ["RecordFile", "read_house_rules", "read_record"]
+
+
+@dataclass(frozen=True, slots=True)
+class RecordFile:
+    """A record, with the two fields that a file may have beside its sections."""
+
+    record: DesignRecord
+    name: str
+    justifications: dict[str, str]
+    source: Source
+
+    def line_of(self, pointer: str) -> int:
+        """Return the line of a field, or else of the closest part around it."""
+        with suppress(KeyError, ValueError):
+            return self.source.line_at(pointers.location(self.record, pointer)) or 1
+        return 1
+
+
+def read_record(text: str) -> RecordFile:
+    """Raises InvalidRecord, whose problems have their lines."""
+    source = read_source(text, is_one_of_many=True)
+    if not isinstance(source.value, dict):
+        raise InvalidRecord([Problem("", "is not a design record", "Write sections such as overview and parties.")])
+    document = {key: value for key, value in source.value.items() if key != "$schema"}
+    name, reasons = document.pop("name", ""), document.pop("justifications", None) or {}
+    try:
+        if not isinstance(name, str):
+            raise InvalidRecord([Problem("name", "is not text", "Put it in quotes.", ("name",))])
+        if not isinstance(reasons, dict) or not all(isinstance(each, str) for each in reasons.values()):
+            fix = "Write the key of each warning, a colon, and the reason."
+            raise InvalidRecord([Problem("justifications", "is not a mapping of texts", fix, ("justifications",))])
+        return RecordFile(documents.parse(document), name, reasons, source)
+    except InvalidRecord as refused:
+        raise _with_lines(refused, source) from None
+
+
+def read_house_rules(text: str) -> list[house.HouseRule]:
+    """Raises InvalidRecord with the line in its message."""
+    source = read_source(text)
+    try:
+        return house.parse(source.value)
+    except InvalidRecord as refused:
+        first = _with_lines(refused, source).problems[0]
+        raise InvalidRecord([Problem("", f"line {first.line}: {first.path}: {first.message}", first.fix)]) from None
+
+
+def _with_lines(refused: InvalidRecord, source: Source) -> InvalidRecord:
+    return InvalidRecord([replace(each, line=source.line_at(each.location) or 1) for each in refused.problems])

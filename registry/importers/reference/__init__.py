@@ -1,0 +1,1 @@
+"""Turns API descriptions into the entries of a reference page."""

@@ -1,0 +1,58 @@
+"""Converts the address of a file's page on a Git host to addresses of raw files. Other addresses are used as given."""
+
+import re
+from dataclasses import dataclass
+from urllib.parse import quote, unquote, urlsplit
+
+from ..importers import Folder, archives
+from .client import Client
+
+GITHUB_RAW = "application/vnd.github.raw+json"
+_GITLAB = re.compile(r"/(.+?)/-/(?:blob|raw)/([^/]+)/(.+)")
+_GITHUB = re.compile(r"/([^/]+/[^/]+)/blob/([^/]+)/(.+)")
+_GITEA = re.compile(r"/([^/]+/[^/]+)/(?:src|raw)/(?:branch|tag|commit)/([^/]+)/(.+)")
+_BITBUCKET = re.compile(r"/([^/]+/[^/]+)/(?:src|raw)/([^/]+)/(.+)")
+_RAW_GITHUB = re.compile(r"/([^/]+/[^/]+/(?:refs/\w+/)?[^/]+)/(.+)")
+
+
+@dataclass(frozen=True, slots=True)
+class Location:
+    """A file in a repository. The address of any file is its path between `before` and `after`."""
+
+    path: str
+    before: str
+    after: str = ""
+    unescaped: str = "/"
+    accept: str = "*/*"
+
+    def url_of(self, path: str) -> str:
+        written = self.path if path == unquote(self.path) and self.unescaped else quote(path, safe=self.unescaped)
+        return f"{self.before}{written}{self.after}"
+
+
+def locate(url: str) -> Location:
+    parts = urlsplit(url)
+    origin = f"{parts.scheme}://{parts.netloc}"
+    if parts.hostname == "raw.githubusercontent.com" and (found := _RAW_GITHUB.fullmatch(parts.path)):
+        return Location(found[2], f"{origin}/{found[1]}/")
+    if found := _GITLAB.fullmatch(parts.path):
+        files = f"{origin}/api/v4/projects/{quote(unquote(found[1]), safe='')}/repository/files/"
+        return Location(found[3], files, f"/raw?ref={found[2]}", unescaped="")
+    if found := _GITHUB.fullmatch(parts.path):
+        if parts.hostname in ("github.com", "www.github.com"):
+            return Location(found[3], f"https://raw.githubusercontent.com/{found[1]}/{found[2]}/")
+        return Location(found[3], f"{origin}/api/v3/repos/{found[1]}/contents/", f"?ref={found[2]}", accept=GITHUB_RAW)
+    if parts.hostname == "bitbucket.org" and (found := _BITBUCKET.fullmatch(parts.path)):
+        return Location(found[3], f"https://api.bitbucket.org/2.0/repositories/{found[1]}/src/{found[2]}/")
+    if found := _GITEA.fullmatch(parts.path):
+        return Location(found[3], f"{origin}/api/v1/repos/{found[1]}/raw/", f"?ref={found[2]}")
+    return Location(parts.path.lstrip("/"), f"{origin}/", parts.query and f"?{parts.query}")
+
+
+def open_folder(url: str, client: Client) -> Folder:
+    location = locate(url)
+    name = archives.clean_path(unquote(location.path)) or "file"
+    content = client.get(location.url_of(unquote(location.path)), name, location.accept)
+    if archives.is_zip(content):
+        return Folder.of(content, name)
+    return Folder({name: content}, lambda path: client.find(location.url_of(path), path, location.accept))

@@ -1,0 +1,181 @@
+"""House rules: checks that a company declares in a file, in addition to the built-in rules."""
+
+import functools
+from collections.abc import Iterator
+from typing import Annotated, Any, Literal, Self
+
+from pydantic import AfterValidator, BaseModel, ConfigDict, Field, ValidationError, model_validator
+from pydantic_core import SchemaError, SchemaValidator, core_schema
+
+from ..record import DesignRecord, documents, pointers
+from ..record.base import Part, Slug, seconds
+from ..record.findings import Finding, InvalidRecord, Problem, Severity
+
+__all__ = ["HouseRule", "check", "parse"]
+
+MAX_RULES = 200
+Scalar = bool | int | float | str
+
+
+def _number(value: Any) -> float | None:
+    """Read a number, or an ISO 8601 duration as seconds."""
+    try:
+        return float(seconds(value) if str(value).startswith("P") else value)
+    except (TypeError, ValueError, OverflowError):
+        return None
+
+
+def _limit(value: Scalar) -> Scalar:
+    if _number(value) is None:
+        raise ValueError("is neither a number nor a duration such as PT15M")
+    return value
+
+
+@functools.lru_cache(maxsize=MAX_RULES)
+def _matcher(pattern: str) -> SchemaValidator:
+    """Pydantic's regular expressions run in linear time, unlike Python's."""
+    try:
+        return SchemaValidator(core_schema.str_schema(pattern=pattern))
+    except SchemaError:
+        raise ValueError("is not a regular expression without look-around or backreferences") from None
+
+
+def _pattern(value: str) -> str:
+    _matcher(value)
+    return value
+
+
+def _text(value: Any) -> str:
+    return str(value).lower() if isinstance(value, bool) else str(value)
+
+
+class Condition(BaseModel):
+    """What a value must be. A plain value or a list of them is short for `one_of` with `present`."""
+
+    model_config = ConfigDict(extra="forbid")
+
+    present: bool | None = None
+    one_of: list[Scalar] | None = None
+    none_of: list[Scalar] = []
+    includes: Scalar | None = None
+    min: Annotated[Scalar, AfterValidator(_limit)] | None = None
+    max: Annotated[Scalar, AfterValidator(_limit)] | None = None
+    pattern: Annotated[str, Field(max_length=500), AfterValidator(_pattern)] | None = None
+
+    @model_validator(mode="before")
+    @classmethod
+    def _expand(cls, data: Any) -> Any:
+        return (
+            data if isinstance(data, dict) else {"present": True, "one_of": data if isinstance(data, list) else [data]}
+        )
+
+    def broken_by(self, value: Any) -> str:
+        """Say what is wrong with a value, or return "". A missing value only breaks `present`."""
+        if value is None:
+            return "is missing" if self.present else ""
+        if self.present is False:
+            return "must not be set"
+        text, number = _text(value), _number(value)
+        low, high = _number(self.min), _number(self.max)
+        demands = (
+            (
+                self.one_of is None or text in map(_text, self.one_of),
+                f"be {' or '.join(map(_text, self.one_of or ()))}",
+            ),
+            (text not in map(_text, self.none_of), "be something else"),
+            (low is None or (number is not None and number >= low), f"be at least {self.min}"),
+            (high is None or (number is not None and number <= high), f"be at most {self.max}"),
+            (self.pattern is None or _matcher(self.pattern).isinstance_python(text), f"match {self.pattern}"),
+        )
+        return next((f"is {text[:80]}, but must {demand}" for holds, demand in demands if not holds), "")
+
+    def is_missing_from(self, values: list[Any]) -> bool:
+        return self.includes is not None and _text(self.includes) not in map(_text, values)
+
+
+class HouseRule(BaseModel):
+    """For each part at `each` that meets `when`, the fields in `require` must meet their conditions."""
+
+    model_config = ConfigDict(extra="forbid")
+
+    id: Slug
+    severity: Literal["error", "warning", "suggestion"] = "error"
+    message: str = Field(default="", max_length=500)
+    each: str = ""
+    when: dict[str, Condition] = Field(default={}, max_length=20)
+    require: dict[str, Condition] = Field(min_length=1, max_length=20)
+
+    @model_validator(mode="after")
+    def _paths_exist(self) -> Self:
+        part = _part_at(DesignRecord, self.each) if self.each else DesignRecord
+        for path in (*self.when, *self.require):
+            _part_at(DesignRecord if path.startswith("/") else part, path.removeprefix("/"))
+        return self
+
+
+class _File(BaseModel):
+    model_config = ConfigDict(extra="forbid")
+
+    rules: list[HouseRule] = Field(max_length=MAX_RULES)
+
+
+def _part_at(part: type[Part] | None, path: str) -> type[Part] | None:
+    for name in path.split("."):
+        known = part.model_fields if part else {}
+        if name not in known:
+            raise ValueError(f"{name[:80]} in {path[:200]} is not a field; here are: {', '.join(known) or 'no fields'}")
+        part = documents.part_type(known[name].annotation)
+    return part
+
+
+def parse(data: Any) -> list[HouseRule]:
+    """Read the content of a rules file. Raises InvalidRecord, also for a field that design records don't have."""
+    try:
+        return _File.model_validate(data if isinstance(data, dict) else {}).rules
+    except ValidationError as error:
+        first = error.errors()[0]
+        path, message = ".".join(map(str, first["loc"])), first["msg"].removeprefix("Value error, ")
+        raise InvalidRecord([Problem(path, message, "Correct the rule.", first["loc"])]) from None
+
+
+def check(record: DesignRecord, rules: list[HouseRule]) -> list[Finding]:
+    return list(dict.fromkeys(finding for rule in rules for finding in _findings(record, rule)))
+
+
+def _findings(record: DesignRecord, rule: HouseRule) -> Iterator[Finding]:
+    severity = Severity.HINT if rule.severity == "suggestion" else Severity(rule.severity)
+    for pointer, part in _walk(record, "", rule.each.split(".") if rule.each else []):
+        if part is None or not all(
+            _holds(each, _values(record, part, pointer, path)) for path, each in rule.when.items()
+        ):
+            continue
+        for path, condition in rule.require.items():
+            values = _values(record, part, pointer, path)
+            wrong = [(at, said) for at, value in values if (said := condition.broken_by(value))]
+            if condition.is_missing_from([value for _, value in values]):
+                wrong.append((values[0][0], f"must include {_text(condition.includes)}"))
+            for at, said in wrong:
+                yield Finding(f"house/{rule.id}", severity, at, f"{path.removeprefix('/')} {said}.", rule.message)
+
+
+def _holds(condition: Condition, found: list[tuple[str, Any]]) -> bool:
+    values = [value for _, value in found if value is not None or condition.present is False]
+    return not condition.is_missing_from(values) and any(not condition.broken_by(each) for each in values)
+
+
+def _values(record: DesignRecord, part: Part, pointer: str, path: str) -> list[tuple[str, Any]]:
+    found = _walk(record, "", path[1:].split(".")) if path.startswith("/") else _walk(part, pointer, path.split("."))
+    return [(at, None if isinstance(value, Part) and not documents.dump(value) else value) for at, value in found]
+
+
+def _walk(value: Any, pointer: str, names: list[str]) -> Iterator[tuple[str, Any]]:
+    """Yield the values at a path, for every item of each list on the way. An empty list gives None."""
+    if value is None or value == ():
+        yield pointer, None
+    elif isinstance(value, tuple):
+        for step, each in zip(pointers.item_steps(value), value, strict=True):
+            yield from _walk(each, pointer + step, names)
+    elif names:
+        yield from _walk(getattr(value, names[0]), pointers.under(pointer, names[0]), names[1:])
+    else:
+        yield pointer, value

@@ -1,0 +1,170 @@
+"""Stores API descriptions with a draft, and returns their files unchanged."""
+
+import itertools
+import posixpath
+from collections.abc import Iterable, Sequence
+from dataclasses import asdict
+
+from django.db import transaction
+from django.utils import timezone
+
+from registry import importers, permissions
+from registry.errors import Conflict
+from registry.importers import ImportOptions, Note, Sides, archives
+from registry.importers.reference.breaking import breaking_changes, used_operations
+from registry.importers.reference.entries import Entry, Row, limited
+from registry.models import Description, Person, ReferenceEntry, Revision
+from registry.services import locks
+from registry.services.audit import events
+from registry.services.authoring import revisions, uploads
+
+MAX_NOTES = 100
+BATCH_SIZE = 500
+EXTENSIONS = {"proto": "proto", "graphql": "graphql"}
+
+
+@transaction.atomic
+def save(draft: Revision, found: importers.Description, *, by: Person, conflicts: Sequence[str] = ()) -> bool:
+    """Keep a description with a draft, in place of the one with the same name. Return whether it differs."""
+    held = _held(draft, by=by)
+    if is_same(Description.objects.of(held).filter(name=found.name).first(), found):
+        return False
+    _delete(held, found.name)
+    approved = _approved_entries(held, found)
+    content = _content(found)
+    kept = Description.objects.create(
+        integration=held.integration,
+        revision=held,
+        name=found.name,
+        title=found.title,
+        format=found.format,
+        paths=[path or _default_path(found) for path in found.files],
+        content=content,
+        size=len(content),
+        sha256=uploads.digest(content),
+        document=found.document,
+        options={"only": found.options.only, "sides": asdict(found.options.sides), "domain": found.options.domain},
+        notes=_first([*conflicts, *_sentences(found.left_out)]),
+        saved_by=by,
+        saved_at=timezone.now(),
+    )
+    entries, breaking = limited(found.reference(), len(content)), list[str]()
+    while batch := list(itertools.islice(entries, BATCH_SIZE)):
+        ReferenceEntry.objects.bulk_create(_row(kept, each) for each in batch)
+        breaking += [change for each in batch for change in breaking_changes(approved, each)]
+    if breaking:
+        Description.objects.filter(pk=kept.pk).update(breaking_changes=_first(breaking))
+    _record("description.saved", held, kept, by=by)
+    return True
+
+
+@transaction.atomic
+def remove(draft: Revision, name: str, *, by: Person) -> None:
+    """Remove a description from a draft. Approved versions keep theirs, and the record doesn't change."""
+    held = _held(draft, by=by)
+    kept = Description.objects.of(held).filter(name=name).first()
+    if kept is None:
+        return
+    if held.integration.followed_sources.filter(contract=name).exists():
+        raise Conflict(f"{name} is read from a source.", "Stop following the source first.")
+    _delete(held, name)
+    Description.objects.create(
+        integration=held.integration,
+        revision=held,
+        name=name,
+        is_removed=True,
+        sha256=kept.sha256,
+        saved_by=by,
+        saved_at=timezone.now(),
+    )
+    _record("description.removed", held, kept, by=by)
+
+
+def is_same(kept: Description | None, found: importers.Description) -> bool:
+    """Whether the same files were imported with the same selection."""
+    return kept is not None and (kept.sha256, options_of(kept).only) == (
+        uploads.digest(_content(found)),
+        found.options.only,
+    )
+
+
+def options_of(kept: Description) -> ImportOptions:
+    """Return the options that a description was imported with."""
+    return ImportOptions(tuple(kept.options["only"]), Sides(**kept.options["sides"]), kept.options["domain"])
+
+
+def file_of(kept: Description, path: str = "") -> tuple[str, bytes] | None:
+    """Return the name and bytes of one file. Without a path, return the only file or a zip archive of all."""
+    if path and path not in kept.paths:
+        return None
+    content = bytes(kept.content)
+    if len(kept.paths) == 1:
+        return posixpath.basename(kept.paths[0]), content
+    return (posixpath.basename(path), archives.unpacked(content)[path]) if path else (f"{kept.name}.zip", content)
+
+
+def _held(draft: Revision, *, by: Person) -> Revision:
+    permissions.require_writer(by, draft.integration)
+    integration, held = locks.revision(draft.pk)
+    revisions.require_open(integration, held)
+    return held
+
+
+def _delete(draft: Revision, name: str) -> None:
+    Description.objects.filter(revision=draft, name=name).only("pk").delete()
+
+
+def _record(kind: str, draft: Revision, kept: Description, *, by: Person) -> None:
+    revisions.note_contribution(draft, by=by, at=timezone.now())
+    data = {"name": kept.name, "filename": kept.paths[0], "files": len(kept.paths), "sha256": kept.sha256}
+    events.record(kind, by=by, integration=draft.integration, subject=revisions.subject(draft), data=data)
+
+
+def _content(found: importers.Description) -> bytes:
+    return archives.packed(found.files.items()) if len(found.files) > 1 else next(iter(found.files.values()))
+
+
+def _default_path(found: importers.Description) -> str:
+    is_json = _content(found).lstrip().startswith((b"{", b"["))
+    return f"{found.name}.{EXTENSIONS.get(found.format, 'json' if is_json else 'yaml')}"
+
+
+def _approved_entries(draft: Revision, found: importers.Description) -> dict[str, Entry]:
+    """Return the entries of the previous version that callers rely on."""
+    entries = ReferenceEntry.objects.filter(description__in=Description.objects.of(draft).filter(name=found.name))
+    relied_on = entries if found.format == "proto" else entries.filter(name__in=used_operations(found))
+    return {
+        name: Entry("", name, tables={title: [Row(*each) for each in rows] for title, rows in tables})
+        for name, tables in relied_on.values_list("name", "tables")
+    }
+
+
+def _row(kept: Description, entry: Entry) -> ReferenceEntry:
+    return ReferenceEntry(
+        description=kept,
+        kind=entry.kind,
+        name=entry.name,
+        summary=entry.summary,
+        text=entry.text,
+        tags=entry.tags,
+        tables=[(title, rows) for title, rows in entry.tables.items() if rows],
+        words=entry.words,
+    )
+
+
+def _sentences(notes: Iterable[Note]) -> list[str]:
+    """Return each reason once, with its first place."""
+    by_text: dict[str, list[Note]] = {}
+    for each in notes:
+        by_text.setdefault(each.text, []).append(each)
+    sentences = []
+    for text, (first, *others) in by_text.items():
+        place = ", ".join(filter(None, (first.file, f"line {first.line}" if first.line else "")))
+        more = f" and {len(others):,} more" if others else ""
+        sentences.append(f"{text} ({place}{more})" if place else text)
+    return sentences
+
+
+def _first(sentences: list[str]) -> list[str]:
+    rest = sentences[MAX_NOTES:]
+    return [*sentences[:MAX_NOTES], *([f"And {len(rest):,} more."] if rest else [])]

@@ -1,0 +1,190 @@
+"""Follows API descriptions at their addresses. Files are fetched before a transaction begins."""
+
+import logging
+import time
+from datetime import datetime, timedelta
+from urllib.parse import parse_qsl, quote, urlsplit
+
+from cryptography.fernet import InvalidToken
+from django.conf import settings
+from django.db import transaction
+from django.utils import timezone
+
+from registry import importers, outgoing_http, permissions, remote_files, sealing
+from registry.errors import Conflict, DomainError, Invalid, NotAllowed, kind_and_place
+from registry.models import FollowedSource, Integration, Person
+from registry.record.findings import Problem
+from registry.services import locks
+from registry.services.audit import events
+from registry.services.authoring import description_updates, uploads
+from registry.services.authoring.description_updates import Selection
+from registry.services.notifications import notices
+from registry.services.text import Reading, fitted
+
+log = logging.getLogger(__name__)
+Outcome = FollowedSource.Outcome
+INTERVALS = {"hourly": timedelta(hours=1), "daily": timedelta(days=1)}
+MAX_SOURCES = 20
+MAX_TURN_SECONDS = 20
+"""After this time a worker starts on no further source, so that other tasks get their turn."""
+SECRET_PARAMETERS = ("token", "key", "secret", "password", "sig", "signature")
+
+
+def follow(
+    integration: Integration,
+    *,
+    url: str,
+    credential: str = "",
+    schedule: str = "hourly",
+    selection: Selection,
+    by: Person,
+) -> FollowedSource:
+    """Read a source and follow it, or change how a known address is followed. Nothing is saved if it can't be read."""
+    permissions.require_writer(by, integration)
+    url, credential = _checked(url, credential, schedule, selection)
+    source = FollowedSource(
+        integration=integration,
+        url=url,
+        sealed_credential=sealing.box(sealing.SOURCES).encrypt(credential.encode()) if credential else None,
+        contract=selection.contract,
+        only=list(selection.only),
+        main_file=selection.main_file,
+        schedule=schedule,
+        due_at=_next_time(schedule),
+        followed_by=by,
+        read_at=timezone.now(),
+    )
+    found = _fetch(source)
+    source.contract = found[0].name if len(found) == 1 else ""
+    with transaction.atomic():
+        _refuse_conflicts(locks.integration(integration.pk), source)
+        source.pk = integration.followed_sources.filter(url=url).values_list("pk", flat=True).first()
+        source.outcome, source.detail = _apply(source, found, by=by)
+        source.save()
+        _record("description.followed", source, by=by)
+    return source
+
+
+@transaction.atomic
+def unfollow(source: FollowedSource, *, by: Person) -> None:
+    """Forget a source and its credential. What was imported from it stays."""
+    permissions.require_writer(by, source.integration)
+    locks.integration(source.integration_id)
+    if FollowedSource.objects.filter(pk=source.pk).delete()[0]:
+        _record("description.unfollowed", source, by=by)
+
+
+def read_now(source: FollowedSource, *, by: Person) -> FollowedSource:
+    """Read a source on request, and return it with the outcome."""
+    permissions.require_writer(by, source.integration)
+    _read(source, by=by)
+    return source
+
+
+def read_due() -> None:
+    """Read the sources whose time has come. Each is read by one worker."""
+    ends_at = time.monotonic() + MAX_TURN_SECONDS
+    while time.monotonic() < ends_at and (source := _claim()):
+        try:
+            _read(source, by=source.followed_by)
+        except Exception as problem:
+            log.error("Reading source %s failed: %s at %s", source.pk, *kind_and_place(problem))
+            _finish(source, Outcome.FAILED, "An internal error occurred. Ask the operator to check the log.")
+
+
+@transaction.atomic
+def _claim() -> FollowedSource | None:
+    due = FollowedSource.objects.filter(due_at__lte=timezone.now()).exclude(
+        integration__state=Integration.State.RETIRED
+    )
+    source = due.select_for_update(skip_locked=True, of=("self",)).order_by("due_at").first()
+    if source is not None:
+        source.due_at = _next_time(source.schedule)
+        source.save(update_fields=("due_at",))
+    return source
+
+
+def _read(source: FollowedSource, *, by: Person) -> None:
+    try:
+        if not by.is_active or not permissions.may_edit(by, source.integration):
+            raise NotAllowed(f"{by.name} can no longer edit this integration.", "Follow the address again yourself.")
+        found = _fetch(source)
+        with transaction.atomic():
+            locks.integration(source.integration_id)
+            # Another reading that finished in the meantime may have seen a newer state.
+            if FollowedSource.objects.filter(pk=source.pk, read_at=source.read_at).exists():
+                _finish(source, *_apply(source, found, by=by))
+    except DomainError as refused:
+        _finish(source, Outcome.FAILED, f"{refused.message.rstrip('.')}. {refused.fix}")
+
+
+def _fetch(source: FollowedSource) -> list[importers.Description]:
+    sealed = source.sealed_credential
+    try:
+        credential = sealing.box(sealing.SOURCES).decrypt(bytes(sealed)).decode() if sealed else ""
+    except InvalidToken:
+        raise Conflict("The token was encrypted with a different SECRET_KEY.", "Enter it again.") from None
+    with uploads.as_invalid(source.url):
+        folder = remote_files.open_folder(source.url, credential, settings.SOURCE_NETWORKS)
+    selection = Selection(source.contract, tuple(source.only), source.main_file)
+    return description_updates.read(source.integration, folder, selection)
+
+
+def _apply(source: FollowedSource, found: list[importers.Description], *, by: Person) -> tuple[str, str]:
+    try:
+        draft = description_updates.apply(source.integration, found, by=by)
+    except Conflict as refused:
+        return Outcome.WAITING, f"The source has changed. {refused.message}"
+    return (Outcome.CHANGED, f"The change was saved to draft {draft.version}.") if draft else (Outcome.UNCHANGED, "")
+
+
+@transaction.atomic
+def _finish(source: FollowedSource, outcome: str, detail: str) -> None:
+    is_news = outcome == Outcome.CHANGED or (outcome == Outcome.FAILED and source.outcome != outcome)
+    source.outcome, source.detail, source.read_at = outcome, fitted(detail, 3_000), timezone.now()
+    exists = FollowedSource.objects.filter(pk=source.pk).update(
+        outcome=outcome, detail=source.detail, read_at=source.read_at
+    )
+    if exists and is_news:
+        notices.source_read(source)
+
+
+def _checked(url: str, credential: str, schedule: str, selection: Selection) -> tuple[str, str]:
+    reading = Reading()
+    url = reading.line("url", url.partition("#")[0], max_length=2_000)
+    url = quote(url, safe="%/:?&=@[]+,;$!*'()", errors="replace")
+    credential = reading.line("credential", credential, max_length=4_000, required=False)
+    if wrong := outgoing_http.check_url(url, settings.SOURCE_NETWORKS) or ("is too long" if len(url) > 2_000 else ""):
+        reading.refuse("url", wrong, "Enter an address that begins with https://, and the token in its own field.")
+    elif any(name.lower().endswith(SECRET_PARAMETERS) for name, _ in parse_qsl(urlsplit(url).query)):
+        reading.refuse("url", "contains a token, which every reader would see", "Enter the token in its own field.")
+    if ":" not in credential and (not credential.isascii() or " " in credential):
+        reading.refuse("credential", "is not a token", "Enter only the token, or user:password.")
+    if schedule not in FollowedSource.Schedule.values:
+        reading.refuse("schedule", "is not one of the choices", "Choose hourly, daily or manual.")
+    reading.line("main_file", selection.main_file, max_length=300, required=False)
+    reading.line("only", ",".join(selection.only), max_length=2_000, required=False)
+    reading.done()
+    return url, credential
+
+
+def _refuse_conflicts(integration: Integration, source: FollowedSource) -> None:
+    if integration.state == Integration.State.RETIRED:
+        raise Conflict(f"{integration.name} is retired and can't be changed.", "Create a new integration.")
+    others = list(integration.followed_sources.exclude(url=source.url).values_list("contract", flat=True))
+    if len(others) >= MAX_SOURCES:
+        raise Conflict(f"An integration can follow {MAX_SOURCES} sources.", "Stop following one first.")
+    if source.contract and source.contract in others:
+        fix = "Stop following that source, or enter another name."
+        raise Invalid([Problem("contract", f"another source is followed for {source.contract}", fix)])
+
+
+def _next_time(schedule: str) -> datetime | None:
+    return timezone.now() + INTERVALS[schedule] if schedule in INTERVALS else None
+
+
+def _record(kind: str, source: FollowedSource, *, by: Person) -> None:
+    data = {"url": source.url, "contract": source.contract, "schedule": source.schedule, "only": source.only}
+    events.record(
+        kind, by=by, integration=source.integration, subject=f"integration/{source.integration.slug}", data=data
+    )

@@ -1,0 +1,150 @@
+"""Compares design records in files with the registry, and checks them. Nothing is saved."""
+
+from collections import Counter
+from dataclasses import dataclass, field
+from typing import Literal
+
+from registry import permissions
+from registry.importers.folders import stem
+from registry.importers.record_files import RecordFile, read_house_rules, read_record
+from registry.models import Event, Integration, Person, Revision
+from registry.models.audit import IMPORTED, SAVED
+from registry.record import documents
+from registry.record.findings import Finding, InvalidRecord, Severity
+from registry.rules import house
+from registry.services.authoring import integrations, readiness, revisions, uploads
+from registry.services.text import Reading
+
+INVALID = "invalid-file"
+FORMAT = "record file"
+EDITS = (SAVED, IMPORTED, "revision.restored", "proposal.taken", "integration.created")
+Action = Literal["create", "start_draft", "update_draft", "none"]
+
+
+@dataclass(frozen=True, slots=True)
+class Request:
+    """The texts of files by path. Each is named after its integration."""
+
+    files: dict[str, str]
+    house_rules: str | None = None
+    submit: bool = False
+    force: bool = False
+
+
+@dataclass(slots=True)
+class Step:
+    """What applying one file does. `obstacles` are the reasons why it can't be applied."""
+
+    path: str
+    slug: str
+    current: Revision | None
+    file: RecordFile | None = None
+    action: Action = "none"
+    submits: bool = False
+    findings: list[tuple[int, Finding]] = field(default_factory=list)
+    justifications: dict[str, str] = field(default_factory=dict)
+    obstacles: list[str] = field(default_factory=list)
+
+    @property
+    def state(self) -> str:
+        """Identifies the version that the plan was made for."""
+        return f"{self.current.version} {self.current.state} {self.current.etag}" if self.current else "new"
+
+
+def plan(request: Request, *, by: Person) -> list[Step]:
+    """Raises Invalid for broken house rules. A broken record becomes findings."""
+    with uploads.as_invalid("house_rules"):
+        rules = [] if request.house_rules is None else read_house_rules(request.house_rules)
+    slugs = Counter(map(stem, request.files))
+    current = {}
+    for each in Integration.objects.filter(slug__in=slugs).select_related("current", "in_force"):
+        assert each.current is not None
+        each.current.integration = each
+        current[each.slug] = each.current
+    steps = [Step(path, stem(path), current.get(stem(path))) for path in sorted(request.files)]
+    for step in steps:
+        try:
+            step.file = _read(step, request.files[step.path], is_unique=slugs[step.slug] == 1)
+        except InvalidRecord as refused:
+            step.findings = [
+                (each.line or 1, Finding(INVALID, Severity.ERROR, each.path, f"{each.message}.", each.fix))
+                for each in refused.problems
+            ]
+            step.obstacles = ["The file is invalid."]
+        else:
+            _check(step, step.file, rules)
+            _decide(step, step.file, request, by=by)
+    return steps
+
+
+def _read(step: Step, text: str, *, is_unique: bool) -> RecordFile:
+    file, reading = read_record(text), Reading()
+    if reading.slug("file name", step.slug, reserved=integrations.RESERVED) != step.slug or not is_unique:
+        reading.refuse(
+            "file name", "has spaces, or is used by another file too", "Name one file after each integration."
+        )
+    reading.line("name", file.name, required=False)
+    if reading.problems:
+        raise InvalidRecord(reading.problems)
+    return file
+
+
+def _check(step: Step, file: RecordFile, rules: list[house.HouseRule]) -> None:
+    revision = step.current or Revision(integration=Integration(slug=step.slug), number=1, major=0, minor=1)
+    found = [*revisions.found_in(revision, file.record), *house.check(file.record, rules)]
+    step.findings = sorted(((file.line_of(each.path), each) for each in found), key=lambda each: each[0])
+    last = readiness.last_justifications(revision.integration, found) if step.current else {}
+    warnings = {each.key for each in found if each.severity == Severity.WARNING}
+    step.justifications = last | {
+        key: text for key, text in file.justifications.items() if key in warnings and text.strip()
+    }
+
+
+def _decide(step: Step, file: RecordFile, request: Request, *, by: Person) -> None:
+    current, content_hash = step.current, documents.content_hash(file.record)
+    if current is None:
+        step.action = "create"
+    elif current.content_hash != content_hash:
+        step.action = "start_draft" if current.approved_at else "update_draft"
+    step.submits = request.submit and _needs_review(current, content_hash)
+    if step.action == "none" and not step.submits:
+        return
+    if obstacle := _obstacle(step, force=request.force, by=by):
+        step.obstacles.append(obstacle)
+    for _, each in step.findings if step.submits else ():
+        if each.severity == Severity.ERROR:
+            step.obstacles.append(f"Fix the error {each.key}.")
+        elif each.severity == Severity.WARNING and each.key not in step.justifications:
+            step.obstacles.append(f'Fix the warning, or add to justifications: "{each.key}": <reason>')
+
+
+def _needs_review(current: Revision | None, content_hash: str) -> bool:
+    """Content that is approved, in review, or was just sent back by a reviewer is not submitted again."""
+    if current is None:
+        return True
+    in_force = current.integration.in_force
+    last = current.reviews.order_by("-round").values_list("content_hash", flat=True).first()
+    return content_hash not in (last, in_force.content_hash if in_force else None)
+
+
+def _obstacle(step: Step, *, force: bool, by: Person) -> str:
+    current = step.current
+    if not permissions.may_edit(by, current.integration if current else None):
+        return "You can't edit this integration. Use the token of one of its architects."
+    if current is None:
+        return ""
+    if current.integration.state == Integration.State.RETIRED:
+        return "The integration is retired. Remove the file."
+    if current.state == Revision.State.IN_REVIEW:
+        return f"Version {current.version} is in review. Wait for its approval, or withdraw it."
+    if step.action == "update_draft" and not force and (name := _last_editor(current)):
+        return f"{name} edited draft {current.version} in the registry. Pull those edits, or overwrite them with force."
+    return ""
+
+
+def _last_editor(draft: Revision) -> str:
+    """Return who last changed the draft, unless that change came from a file like this one."""
+    if draft.based_on and draft.based_on.content_hash == draft.content_hash:
+        return ""
+    last = Event.objects.filter(chain=draft.integration.slug, kind__in=EDITS).order_by("-sequence").first()
+    return last.actor_name if last and last.details.get("imported", {}).get("format") != FORMAT else ""

@@ -1,0 +1,58 @@
+"""Saves design records from files to drafts and submits them: all files, or none."""
+
+from collections.abc import Mapping
+
+from django.db import transaction
+
+from registry import permissions
+from registry.errors import Conflict, Invalid
+from registry.importers.folders import stem
+from registry.models import Integration, Person, Revision
+from registry.record import documents
+from registry.record.findings import Problem
+from registry.services import locks
+from registry.services.authoring import integrations, plans, revisions, uploads
+from registry.services.review import submitting
+
+
+@transaction.atomic
+def apply(request: plans.Request, *, states: Mapping[str, str], change_note: str, by: Person) -> list[plans.Step]:
+    """`states` are those of an earlier plan by path. If one has changed since, nothing is saved."""
+    permissions.require_importer(by)
+    named = Integration.objects.filter(slug__in=[stem(each) for each in request.files])
+    for key in named.order_by("pk").values_list("pk", flat=True):
+        locks.integration(key)
+    steps = plans.plan(request, by=by)
+    for step in steps:
+        if states.get(step.path, step.state) != step.state:
+            raise Conflict(f"{step.slug} has changed since the plan was made.", "Make a new plan.")
+    if obstacles := [Problem(step.path, each) for step in steps for each in step.obstacles]:
+        raise Invalid(obstacles)
+    # Rules compare integrations with each other, so all are saved before the first is submitted.
+    drafts = [(step, _save(step, request.files[step.path], by=by)) for step in steps]
+    for step, draft in drafts:
+        if step.submits:
+            try:
+                submitting.submit(
+                    draft, by=by, if_match=draft.etag, change_note=change_note, justifications=step.justifications
+                )
+            except Invalid as refused:
+                raise Invalid(
+                    [Problem(step.path, f"{each.path} {each.message}", each.fix) for each in refused.problems]
+                ) from None
+    return steps
+
+
+def _save(step: plans.Step, text: str, *, by: Person) -> Revision:
+    assert step.file is not None
+    document = documents.dump(step.file.record)
+    source = uploads.Source(step.path, uploads.digest(text.encode()), plans.FORMAT)
+    if step.current is None:
+        name = step.file.name or step.slug.replace("-", " ").capitalize()
+        made = integrations.create(name=name, slug=step.slug, document=document, by=by, source=source)
+        assert made.current is not None
+        return made.current
+    if step.action == "none":
+        return step.current
+    draft = revisions.start_draft(step.current.integration, by=by) if step.action == "start_draft" else step.current
+    return revisions.save(draft, document, by=by, if_match=draft.etag, source=source)

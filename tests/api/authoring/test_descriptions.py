@@ -1,0 +1,62 @@
+"""Descriptions, sources, landscapes and plans in the API."""
+
+import json
+
+from django.test import Client
+
+from registry.models import Description, Integration, System
+from tests import landscape
+from tests.registry.importers.samples import CATALOG, PAYMENTS, zipped
+
+HOME = "/api/v1/integrations/orders-to-payments"
+BINARY, JSON = "application/octet-stream", "application/json"
+
+
+def test_a_description_comes_out_byte_for_byte(integration, ann, mallory, speak, django_assert_num_queries):
+    client, content = (
+        speak(ann),
+        "# é\r\nopenapi: 3.1.0\r\npaths: {/payments: {post: {}}, /b: {get: {}}}".encode("utf-16"),
+    )
+    assert speak(mallory).post(f"{HOME}/descriptions", content, BINARY).status_code == 403
+    assert client.post(f"{HOME}/descriptions?only=/payments", content, BINARY).json()["changed"]
+    assert not client.post(f"{HOME}/descriptions?contract=payments-api", content, BINARY).json()["changed"]
+    assert not client.post(f"{HOME}/descriptions", content, BINARY).json()["changed"]
+    with django_assert_num_queries(4):
+        [item] = client.get(f"{HOME}/descriptions").json()["items"]
+    with django_assert_num_queries(4):
+        assert Client(**client.defaults).get(item["url"]).getvalue() == content
+
+
+def test_a_source_is_followed_read_and_removed(integration, ann, speak, file_host, django_assert_num_queries):
+    file_host.publish(PAYMENTS)
+    client, given = speak(ann), {"url": f"{file_host.url}/api/openapi.yaml", "credential": "s3cret"}
+    key = client.post(f"{HOME}/sources", given, JSON).json()["id"]
+    assert client.post(f"{HOME}/sources", given | {"schedule": "manual"}, JSON).json()["id"] == key
+    with django_assert_num_queries(3):
+        assert "s3cret" not in client.get(f"{HOME}/sources").text
+    with django_assert_num_queries(21):
+        assert client.post(f"{HOME}/sources/{key}/read").json()["outcome"] == "unchanged"
+    with django_assert_num_queries(10):
+        client.delete(f"{HOME}/sources/{key}")
+    assert client.get(f"{HOME}/sources").json() == {"items": []}
+
+
+def test_a_landscape_is_saved_on_request_and_only_as_a_whole(ann, speak, django_assert_num_queries):
+    client, url, content = speak(ann), "/api/v1/import/landscape", zipped(PAYMENTS | {"catalog-info.yaml": CATALOG})
+    refused = client.post(f"{url}?apply=true&filename=a.csv", "Name,From,To\nGood,a,b\nNew,a,c", "text/csv")
+    assert refused.json()["detail"] == "a.csv: line 3: slug: is reserved"
+    with django_assert_num_queries(8):
+        assert client.post(url, content, BINARY).json()["teams"][0]["action"] == "not_allowed"
+    assert not System.objects.exists()
+    client.post(f"{url}?apply=true", content, BINARY)
+    assert Description.objects.get().integration.slug == "shop-to-bank-till"
+
+
+def test_an_outdated_plan_is_refused_and_nothing_is_half_applied(catalog, ann, speak, django_assert_num_queries):
+    client, files = speak(ann), {"files": {"a.json": json.dumps(landscape.document())}}
+    with django_assert_num_queries(9):
+        assert client.post("/api/v1/plan", files, JSON).json()["items"][0]["state"] == "new"
+    with django_assert_num_queries(13):
+        assert client.post("/api/v1/apply", {**files, "states": {"a.json": "0.1"}}, JSON).status_code == 409
+    assert "change_note is missing" in client.post("/api/v1/apply", {**files, "submit": True}, JSON).text
+    assert not Integration.objects.exists()

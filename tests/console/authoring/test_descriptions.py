@@ -1,0 +1,90 @@
+"""From a folder or a source to the reference page, and from a sheet to a landscape."""
+
+import pytest
+
+from registry.models import Description, FollowedSource, Integration, Review, System, Upload
+from tests.console.browsing import browse, form, text
+from tests.registry.importers.samples import PAYMENTS, SHEET, changed
+
+HOME = "/integrations/orders-to-payments"
+API = f"{HOME}/descriptions/payments-api/"
+
+
+def upload(client, url, files):
+    """Django's test client removes the folders from file names, unlike a browser."""
+    parts = [
+        f'Content-Disposition: form-data; name="file"; filename="{path}"\r\n\r\n{each}' for path, each in files.items()
+    ]
+    body = "".join(f"--edge\r\n{each}\r\n" for each in parts) + "--edge--\r\n"
+    return client.post(url, body.encode(), content_type="multipart/form-data; boundary=edge")
+
+
+def test_a_folder_becomes_a_searchable_reference_and_comes_out_unchanged(
+    integration, ann, mallory, django_assert_num_queries
+):
+    client = browse(ann)
+    preview = upload(client, f"{HOME}/import/", PAYMENTS).url
+    assert "dryRun" in text(client.get(f"/imports/{Upload.objects.get().pk}/source/?file=api/paths/payments.yaml"))
+    client.post(preview, form(client.get(preview)) | {"create": "1"})
+    with django_assert_num_queries(6):
+        assert "3 files" in text(client.get(f"{HOME}/descriptions/"))
+    with django_assert_num_queries(7):
+        assert "<strong>money</strong> &lt;script&gt;" in client.get(API).text
+    for query, names in (
+        ("q=DRYRUN+reserve", ["POST /payments"]),
+        ("q=größe", ["Cents"]),
+        ("entry=Payment", ["Payment"]),
+        ("q=%00", []),
+    ):
+        assert [each.name for each in client.get(f"{API}?{query}").context["page"].rows] == names
+    for path, content in PAYMENTS.items():
+        with django_assert_num_queries(5):
+            assert client.get(f"{API}file/?file={path}").getvalue() == content.encode()
+    assert client.get(f"{API}file/?file=other").status_code == 404
+    assert browse(mallory).post(f"{API}remove/").status_code == 403
+    with django_assert_num_queries(19):
+        client.post(f"{API}remove/")
+    assert client.get(API).status_code == 404
+
+
+def test_a_broken_file_of_a_folder_is_shown_and_nothing_is_kept(integration, ann):
+    page = upload(browse(ann), f"{HOME}/import/", changed("  type: object", "\ttype: object"))
+    assert "api/schemas.yaml line 2" in text(page) and "<mark>\ttype: object</mark>" in page.text
+    assert not Upload.objects.exists()
+
+
+def test_a_harmless_change_of_a_source_is_one_click_from_review(approved, ann, file_host, django_assert_num_queries):
+    client, given = (
+        browse(ann),
+        {"url": f"{file_host.url}/api/openapi.yaml", "schedule": "daily", "credential": "s3cret"},
+    )
+    with django_assert_num_queries(5):
+        client.get(f"{HOME}/sources/new/")
+    refused = client.post(f"{HOME}/sources/new/", given)
+    assert "was not found (404)" in text(refused) and "s3cret" not in refused.text
+    assert not Description.objects.exists()
+    file_host.publish(PAYMENTS)
+    page = client.post(f"{HOME}/sources/new/", given, follow=True)
+    assert "Reserve an amount" in text(page)
+    client.post(f"{HOME}/submit/", form(page, "submit-now"))
+    assert Review.objects.open().get().version == "1.1"
+    key = FollowedSource.objects.get().pk
+    with django_assert_num_queries(11):
+        client.post(f"{HOME}/sources/{key}/", {"stop": "1"})
+    assert not FollowedSource.objects.exists()
+
+
+@pytest.mark.usefixtures("catalog")
+def test_an_administrator_and_an_architect_each_import_their_part_of_a_sheet(ada, ann, django_assert_num_queries):
+    for person, counts in ((ada, (4, 0)), (ann, (2, 2)), (ann, (0, 2))):
+        client = browse(person)
+        preview = upload(client, "/landscape/import/", {"list.csv": SHEET}).url
+        plan = client.get(preview).context["plan"]
+        client.post(preview)
+        assert (plan.count, Integration.objects.count()) == counts
+    with django_assert_num_queries(10):
+        client.get(preview)
+    assert System.objects.filter(slug="ledger", team__name="Finance").exists()
+    assert "Büro Köln" in text(client.get("/landscape/"))
+    with django_assert_num_queries(7):
+        assert client.post("/landscape/import/", {"text": "a,b"}).status_code == 422

@@ -1,0 +1,27 @@
+"""A folder and a sheet are imported in a real browser."""
+
+import pytest
+
+from tests.registry.importers.samples import PAYMENTS, SHEET
+
+pytestmark = pytest.mark.browser
+
+
+def test_the_pages_of_a_folder_and_a_sheet_are_accessible(visit, flaws, tmp_path):
+    for path, text in (PAYMENTS | {"list.csv": SHEET}).items():
+        (tmp_path / path).parent.mkdir(exist_ok=True)
+        (tmp_path / path).write_bytes(text.encode())
+    page = visit("ann")
+    page.goto("/integrations/new/")
+    page.set_input_files("#folder", tmp_path / "api")
+    page.get_by_role("button", name="Preview import").click()
+    page.get_by_role("button", name="Create integration").click()
+    page.wait_for_url("**/payments/**")
+    page.goto("/integrations/payments/descriptions/payments/?q=reserve")
+    assert "api/paths/payments.yaml" in page.content()
+    assert flaws(page) == []
+    page.goto("/landscape/import/")
+    page.set_input_files("#file", tmp_path / "list.csv")
+    page.get_by_role("button", name="Preview import").click()
+    page.wait_for_url("**/import/*-*/")
+    assert flaws(page) == []

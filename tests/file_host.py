@@ -1,0 +1,43 @@
+"""A web server on loopback that serves files by their path and query."""
+
+import ipaddress
+import threading
+from http.server import BaseHTTPRequestHandler, HTTPServer
+
+import pytest
+
+
+class _Handler(BaseHTTPRequestHandler):
+    server: "FileHost"
+
+    def do_GET(self):
+        self.server.credentials.add(self.headers.get("Authorization"))
+        found = self.server.files.get(self.path, 404)
+        self.send_response(found if isinstance(found, int) else 200)
+        self.end_headers()
+        self.wfile.write(found if isinstance(found, bytes) else str(found).encode())
+
+    def log_message(self, *_):
+        pass
+
+
+class FileHost(HTTPServer):
+    """A number in `files` is a status."""
+
+    def __init__(self) -> None:
+        super().__init__(("127.0.0.1", 0), _Handler)
+        self.url = f"http://127.0.0.1:{self.server_port}"
+        self.files: dict[str, str | bytes | int] = {}
+        self.credentials: set[str | None] = set()
+
+    def publish(self, files):
+        self.files = {f"/{path}": text for path, text in files.items()}
+
+
+@pytest.fixture
+def file_host(settings):
+    settings.SOURCE_NETWORKS = [ipaddress.ip_network("127.0.0.1/32")]
+    with FileHost() as host:
+        threading.Thread(target=host.serve_forever, args=(0.01,), daemon=True).start()
+        yield host
+        host.shutdown()

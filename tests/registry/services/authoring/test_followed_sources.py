@@ -1,0 +1,110 @@
+"""A change of a followed source becomes a draft, and a failure changes nothing."""
+
+import pytest
+from django.db import IntegrityError
+from django.utils import timezone
+
+from registry import tasks
+from registry.errors import Invalid, NotAllowed
+from registry.models import Description, Event, FollowedSource, Integration, Notice, Revision
+from registry.services.authoring import descriptions, followed_sources, readiness
+from registry.services.authoring.description_updates import Selection
+from tests import states
+from tests.registry.importers.samples import ADDRESS, PAYMENTS, changed, zipped
+
+
+def follow(host, by, path="api/openapi.yaml", **options):
+    return followed_sources.follow(
+        Integration.objects.get(), url=f"{host.url}/{path}", selection=Selection(), by=by, **options
+    )
+
+
+def an_hour_later(host, files):
+    host.publish(files)
+    FollowedSource.objects.update(due_at=timezone.now())
+    tasks.read_followed_sources()
+    return FollowedSource.objects.get()
+
+
+def newest():
+    return Revision.objects.latest("number")
+
+
+@pytest.fixture
+def source(integration, file_host, ann):
+    file_host.publish(PAYMENTS)
+    return follow(file_host, ann, credential="s3cret")
+
+
+def test_a_change_waits_for_the_review_and_then_becomes_the_next_draft(source, file_host, ann, sign):
+    assert (source.contract, source.outcome) == ("payments-api", "changed")
+    review, stricter = states.submitted(newest(), by=ann), changed("required: false", "required: true")
+    assert an_hour_later(file_host, stricter).outcome == "waiting"
+    states.approved(review, sign)
+    approved, events = newest(), Event.objects.count()
+    assert (an_hour_later(file_host, PAYMENTS).outcome, Event.objects.count()) == ("unchanged", events)
+
+    assert an_hour_later(file_host, stricter).outcome == "changed"
+    assert readiness.of(newest()).breaking_changes == ["POST /payments: dryRun (query) is now required."]
+    assert Notice.objects.get(kind="description.changed").person == ann
+    an_hour_later(file_host, changed("type: integer", "type: string"))
+    assert not readiness.of(newest()).is_ready
+    an_hour_later(file_host, changed("Reserve an", "Hold an"))
+    [operation] = newest().record.contracts[0].operations
+    assert (newest().version, operation.name, operation.summary) == ("1.1", "create-payment", "Hold an amount")
+    assert readiness.of(newest()).is_ready
+
+    followed_sources.unfollow(source, by=ann)
+    descriptions.remove(newest(), "payments-api", by=ann)
+    assert not Description.objects.of(newest()).exists()
+    assert descriptions.file_of(Description.objects.of(approved).get()) == ("payments-api.zip", zipped(PAYMENTS))
+    with pytest.raises(IntegrityError, match="description_changes_in_drafts_only"):
+        Description.objects.filter(revision=approved).delete()
+
+
+def test_failures_name_the_file_change_nothing_and_notify_once(source, file_host):
+    before = newest().etag, Event.objects.count()
+    for path, response, message in (
+        ("api/openapi.yaml", "<!DOCTYPE html><title>Sign in", "api/openapi.yaml: line 1: is a web page"),
+        ("api/openapi.yaml", 302, "api/openapi.yaml: redirects (302)"),
+        ("api/openapi.yaml", 401, "api/openapi.yaml: access was refused"),
+        ("api/openapi.yaml", "openapi: 3.1.0", "api/openapi.yaml: has no operations"),
+        ("api/schemas.yaml", 503, "api/schemas.yaml: the server answered 503"),
+        ("api/schemas.yaml", 404, "api/paths/payments.yaml: line 7: refers to ../schemas.yaml"),
+        ("api/schemas.yaml", "a: 1\n\tb: 2", "api/schemas.yaml: line 2"),
+    ):
+        failed = an_hour_later(file_host, {**PAYMENTS, path: response})
+        assert (failed.outcome, failed.detail[: len(message)]) == ("failed", message)
+    assert (newest().etag, Event.objects.count()) == before
+    assert Notice.objects.filter(kind="description.failed").count() == 1
+    assert failed.due_at > timezone.now()
+
+
+def test_the_token_is_sealed_and_only_used_while_its_owner_may_edit(source, file_host, ann, mallory):
+    assert file_host.credentials == {"Bearer s3cret"}
+    assert "s3cret" not in f"{list(FollowedSource.objects.values())}{list(Event.objects.values())}"
+    for act in (followed_sources.read_now, followed_sources.unfollow):
+        with pytest.raises(NotAllowed):
+            act(source, by=mallory)
+    file_host.credentials.clear()
+    ann.groups.clear()
+    assert "can no longer edit" in an_hour_later(file_host, PAYMENTS).detail
+    assert file_host.credentials == set()
+
+
+def test_a_contract_has_one_source_and_addresses_are_checked(source, file_host, ann, settings):
+    file_host.files["/all.zip"] = zipped(PAYMENTS)
+    for path, message in (("all.zip", "another source"), ("a?private_token=1", "contains a token"), ("gone", "404")):
+        with pytest.raises(Invalid, match=message):
+            follow(file_host, ann, path)
+    settings.SOURCE_NETWORKS = []
+    assert "SOURCE_NETWORKS" in an_hour_later(file_host, PAYMENTS).detail
+
+
+def test_a_schema_updates_its_event(integration, file_host, ann):
+    file_host.publish({"address.avsc": ADDRESS})
+    follow(file_host, ann, "address.avsc")
+    an_hour_later(file_host, {"address.avsc": ADDRESS.replace("zip", "postcode")})
+    [event] = newest().record.events
+    assert (event.published_by, event.consumed_by) == ("payment-service", ("order-service",))
+    assert "postcode" in event.data_schema and "postcode" in event.example
