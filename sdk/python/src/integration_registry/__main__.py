@@ -11,7 +11,7 @@ from pathlib import Path
 from typing import Any
 from urllib.parse import quote
 
-from . import mock, scenario_results
+from . import mock, records, scenario_results
 from .pull import Pull
 from .release_checks import CanRelease, CanRetire, Question
 from .remote import Away, NotFound, Remote, Unauthorized, connecting, integration_path
@@ -48,12 +48,14 @@ exit codes: 0 yes; 1 no, or there was no answer; 2 the command is wrong
 
 
 def parser() -> argparse.ArgumentParser:
-    whole = argparse.ArgumentParser(prog="python -m integration_registry", description="Live settings of integrations.")
+    whole = argparse.ArgumentParser(
+        prog="python -m integration_registry", description="Live settings and design records."
+    )
     whole.add_argument("--version", action="version", version=VERSION)
     commands = whole.add_subparsers(dest="command", required=True, metavar="COMMAND")
     pull = commands.add_parser(
         "pull",
-        help="write the settings in force to files to start from",
+        help="write the settings in force to files to start from, or design records with --records",
         description=PULL,
         epilog=MORE,
         formatter_class=argparse.RawDescriptionHelpFormatter,
@@ -101,6 +103,7 @@ def parser() -> argparse.ArgumentParser:
     result.add_argument("integration", metavar="INTEGRATION")
     _add_registry(result)
     scenario_results.add_options(result)
+    records.add_commands(commands, _add_registry)
     return whole
 
 
@@ -124,6 +127,8 @@ def main(arguments: Sequence[str] | None = None) -> int:
     except (OSError, ValueError) as problem:
         commands.error(str(problem))
     with closing(remote):
+        if records.handles(given):
+            return records.run(remote, given)
         if given.command == "can-release":
             return answered(remote, CanRelease(given.integration, given.to, given.version))
         if given.command == "can-retire":

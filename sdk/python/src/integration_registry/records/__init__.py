@@ -1,0 +1,6 @@
+"""Commands for design records and API descriptions that are kept in Git."""
+
+from .arguments import add_commands
+from .commands import handles, run
+
+__all__ = ["add_commands", "handles", "run"]

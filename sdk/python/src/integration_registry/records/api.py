@@ -1,0 +1,64 @@
+"""Requests to the API for users. They may take minutes, unlike those for live settings."""
+
+import time
+from datetime import UTC, datetime
+from typing import Any
+
+import httpx
+
+from .. import retry_after
+from ..version import SDK
+from .errors import Failure, Unreachable
+
+TIMEOUT = httpx.Timeout(300.0, connect=10.0)
+MAX_WAITS, MAX_WAIT_S = 3, 60.0
+
+
+class Api:
+    """Redirects are not followed, so that the token is only sent to the registry."""
+
+    def __init__(self, origin: str, token: str) -> None:
+        self.origin = origin
+        headers = {"Authorization": f"Bearer {token}", "User-Agent": SDK}
+        self._client = httpx.Client(base_url=f"{origin}/", headers=headers, timeout=TIMEOUT)
+
+    def close(self) -> None:
+        self._client.close()
+
+    def json(self, method: str, path: str, **options: Any) -> Any:
+        try:
+            return self.send(method, path, "application/json", **options).json()
+        except ValueError:
+            raise Unreachable("The response is not valid JSON. Check the registry's address.") from None
+
+    def send(self, method: str, path: str, accept: str, **options: Any) -> httpx.Response:
+        headers = {"Accept": accept} | ({"Content-Type": "application/octet-stream"} if "content" in options else {})
+        for waits_left in range(MAX_WAITS, -1, -1):
+            try:
+                response = self._client.request(method, path, headers=headers, **options)
+            except httpx.HTTPError as problem:
+                raise Unreachable(f"No answer from {self.origin} ({type(problem).__name__}: {problem}).") from None
+            if response.status_code != 429 or not waits_left:
+                break
+            time.sleep(
+                min(retry_after.seconds(response.headers.get("Retry-After"), datetime.now(UTC)) or 1, MAX_WAIT_S)
+            )
+        if not response.is_success or not response.headers.get("Content-Type", "").startswith(accept):
+            raise _refusal(response)
+        return response
+
+
+def _refusal(response: httpx.Response) -> Failure:
+    status = response.status_code
+    try:
+        problem = response.json()
+        lines = [
+            f"{each['pointer'] or 'file'}: {each['detail'].rstrip('.')}. {each['fix']}"
+            for each in problem.get("errors", ())
+        ]
+        text = "\n".join(lines) or f"{problem['detail']} {problem['fix']}"
+    except (ValueError, KeyError, TypeError, AttributeError):
+        return Unreachable(f"The answer ({status}) is not from a registry. Check the address and any proxy.")
+    if status in (401, 403, 429) or status >= 500:
+        return Unreachable(text)
+    return Failure(f"{response.url.path}: {text}" if status == 404 else text)

@@ -1,0 +1,66 @@
+"""The options and help texts of the commands."""
+
+import argparse
+from collections.abc import Callable
+from pathlib import Path
+from typing import Any
+
+from .reports import FORMATS
+
+EPILOG = """\
+The token is a personal one that may write. It is read from REGISTRY_TOKEN, or from the file that --token-file names.
+
+exit codes: 0 done; 1 a check failed, or the change was refused; 2 the command is wrong;
+            3 the registry can't be reached, or refuses the token
+"""
+HELP = {
+    "lint": "check design records with the registry's rules and your house rules",
+    "diff": "show how design records differ from the registry",
+    "push": "save design records to drafts, and optionally submit them",
+    "apply": "show the plan for a folder of design records, then submit all changes for review",
+    "sync": "update a draft from an API description, or from the sources that an integration follows",
+}
+
+
+def add_commands(commands: Any, add_registry: Callable[[argparse.ArgumentParser], None]) -> None:
+    """Add the commands to subparsers that already have `pull`."""
+    for name, text in HELP.items():
+        description = f"{text[0].upper()}{text[1:]}."
+        add_registry(
+            commands.add_parser(
+                name,
+                help=text,
+                description=description,
+                epilog=EPILOG,
+                formatter_class=argparse.RawDescriptionHelpFormatter,
+            )
+        )
+    lint, diff, push, apply, sync, pull = (commands.choices[name] for name in (*HELP, "pull"))
+    for each in (lint, diff, push, apply):
+        each.add_argument(
+            "paths", nargs="+", type=Path, metavar="PATH", help="INTEGRATION.yaml or .json, or a folder of them"
+        )
+        each.add_argument("--rules", type=Path, metavar="FILE", help="default: the closest house-rules.yaml")
+    for each in (push, apply):
+        each.add_argument("-m", "--message", default="", help="the note for reviewers")
+        each.add_argument("--force", action="store_true", help="overwrite edits that were made in the registry")
+    lint.add_argument("--format", choices=FORMATS, default="text", help="default: text")
+    lint.add_argument("--output", type=Path, metavar="FILE", help="write the report here, and print it as text")
+    lint.add_argument("--fail-on", choices=("error", "warning", "never"), default="error", help="default: error")
+    diff.add_argument("--format", choices=("text", "json"), default="text", help="default: text")
+    diff.add_argument("--fail-on", choices=("change", "breaking", "never"), default="never", help="default: never")
+    push.add_argument("--submit", action="store_true", help="also submit for review")
+    apply.add_argument("--draft", dest="submit", action="store_false", help="only save drafts")
+    confirmation = apply.add_mutually_exclusive_group()
+    confirmation.add_argument("--plan", action="store_true", help="only show the plan")
+    confirmation.add_argument("--yes", action="store_true", help="don't ask before applying the plan")
+    sync.add_argument("integration", metavar="INTEGRATION")
+    sync.add_argument("path", nargs="?", type=Path, metavar="PATH", help="a file or folder; default: followed sources")
+    sync.add_argument("--main", default="", metavar="FILE", help="the file of the folder to start from")
+    sync.add_argument("--contract", default="", metavar="NAME", help="the contract to update")
+    sync.add_argument("--only", default="", metavar="LIST", help="tags, paths or channels, separated by commas")
+    sync.add_argument("--fail-on", choices=("breaking", "never"), default="never", help="default: never")
+    pull.add_argument("--records", action="store_true", help="write design records instead; needs a personal token")
+    pull.add_argument(
+        "--revision", default="", metavar="VERSION", help="with --records: such as in-force; default: newest"
+    )

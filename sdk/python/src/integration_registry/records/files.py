@@ -1,0 +1,89 @@
+"""Finds and reads the files that a command names."""
+
+import codecs
+import io
+import os
+import zipfile
+from collections.abc import Iterator
+from pathlib import Path
+
+from .errors import Failure, WrongUsage
+
+RECORDS = (".yaml", ".yml", ".json")
+DESCRIPTIONS = (*RECORDS, ".avsc", ".proto", ".graphql", ".graphqls", ".gql", ".md", ".xsd", ".xml")
+HOUSE_RULES = "house-rules"
+MAX_SIZE = 25_000_000
+
+
+def records_in(paths: list[Path], rules: Path | None) -> dict[str, str]:
+    """Return the texts by path, as CI systems expect it: relative to the working directory."""
+    found = [each for path in paths for each in (files_in(path, RECORDS) if path.is_dir() else [path])]
+    records = [each for each in found if each.stem != HOUSE_RULES and not (rules and each.samefile(rules))]
+    if not records:
+        raise WrongUsage(f"There are no design records in {', '.join(map(str, paths))}.")
+    _check_size(records)
+    return {_shown(each): text_of(each) for each in records}
+
+
+def house_rules_for(paths: list[Path]) -> Path | None:
+    """Return the closest rules file at or above the paths, within their repository."""
+    found = {_closest_rules(each.resolve()) for each in paths}
+    found |= {each.resolve() for path in paths for each in files_in(path, RECORDS) if each.stem == HOUSE_RULES}
+    if len(found) > 1:
+        raise WrongUsage("These records have different house rules. Name one folder at a time, or use --rules.")
+    return found.pop()
+
+
+def _closest_rules(path: Path) -> Path | None:
+    for folder in (path, *path.parents):
+        for extension in RECORDS:
+            if (rules := folder / f"{HOUSE_RULES}{extension}").is_file():
+                return rules
+        if (folder / ".git").exists():
+            break
+    return None
+
+
+def files_in(folder: Path, extensions: tuple[str, ...]) -> Iterator[Path]:
+    """Yield the files below a folder, apart from hidden ones and installed packages."""
+    for root, folders, names in os.walk(folder):
+        folders[:] = sorted(each for each in folders if not each.startswith(".") and each != "node_modules")
+        yield from (Path(root, each) for each in sorted(names) if each.lower().endswith(extensions) and each[0] != ".")
+
+
+def text_of(path: Path) -> str:
+    content = path.read_bytes()
+    try:
+        text = content.decode(
+            "utf-16" if content.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE)) else "utf-8-sig"
+        )
+    except UnicodeDecodeError as error:
+        line = content.count(b"\n", 0, error.start) + 1
+        raise Failure(f"{path}:{line}: This is not UTF-8 text. Save the file as UTF-8.") from None
+    if "\x00" in text:
+        raise Failure(f"{path}: The file contains null bytes. Save it as UTF-8.")
+    return text
+
+
+def description_at(path: Path) -> bytes:
+    """Return a file, or a zip archive of the files in a folder that can be part of an API description."""
+    members = list(files_in(path, DESCRIPTIONS)) if path.is_dir() else [path]
+    if not members:
+        raise WrongUsage(f"There is no API description in {path}.")
+    _check_size(members)
+    if not path.is_dir():
+        return path.read_bytes()
+    buffer = io.BytesIO()
+    with zipfile.ZipFile(buffer, "w", zipfile.ZIP_DEFLATED) as archive:
+        for each in members:
+            archive.writestr(each.relative_to(path).as_posix(), each.read_bytes())
+    return buffer.getvalue()
+
+
+def _check_size(paths: list[Path]) -> None:
+    if sum(each.stat().st_size for each in paths) > MAX_SIZE:
+        raise Failure(f"The files have more than {MAX_SIZE:,} bytes. Name a smaller folder.")
+
+
+def _shown(path: Path) -> str:
+    return (path.relative_to(Path.cwd()) if path.is_relative_to(Path.cwd()) else path).as_posix()
