@@ -85,7 +85,7 @@ def kebab(value: Any) -> str | None:
 
 def line(value: Any, max_length: int = 300) -> str | None:
     """Return the beginning of a text on one line."""
-    plain = re.sub(r"\s+", " ", _UNPRINTABLE.sub("", text_of(value)[: 20 * max_length])).strip()
+    plain = " ".join(_UNPRINTABLE.sub("", text_of(value)[: 20 * max_length]).split())
     return (plain if len(plain) <= max_length else plain[: max_length - 1].rstrip() + "…") or None
 
 

@@ -1,5 +1,6 @@
 """Follows `$ref` from one JSON or YAML file to others, so that importers see a single source."""
 
+import re
 from collections import deque
 from collections.abc import Iterator
 from typing import Any
@@ -12,13 +13,14 @@ from .source import Source, read_source
 __all__ = ["linked_source"]
 
 PLAIN_TEXT = (".md", ".markdown", ".txt", ".html", ".xml", ".xsd", ".proto", ".graphql", ".csv")
+_NOT_LOCAL = re.compile(r"""\$ref(?!["']?\s*:\s*["']#)""")
 CODE_SAMPLES = ("x-codeSamples", "x-code-samples")
 
 
 def linked_source(text: str, main: MainFile | None) -> Source:
     """Parse `text` and the files that it refers to. Raises InvalidRecord for a broken file or a cycle."""
     source = read_source(text)
-    if main is not None and "$ref" in text:
+    if main is not None and _NOT_LOCAL.search(text):
         _Linking(source, main).link()
     return source
 
@@ -74,7 +76,7 @@ class _Linking:
         text = self.main.text(file)
         is_sample = any(step in CODE_SAMPLES for step in path) and path[-1] == "source"
         if is_sample or file.lower().endswith(PLAIN_TEXT):
-            return Source(text, dict)
+            return Source(text)
         with in_file(file):
             return read_source(text, is_one_of_many=True)
 

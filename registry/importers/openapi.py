@@ -72,8 +72,6 @@ class _Reading:
         self.ledger = ledger
         self.schemas = Schemas(source, ledger)
         self.paths = operations(source, "paths", self.schemas, ledger)
-        if "swagger" in source.value:
-            self.paths = [swagger.upgraded_operation(each, source) for each in self.paths]
         section = "webhooks" if "webhooks" in source.value else "x-webhooks"
         self.webhooks = operations(source, section, self.schemas, ledger)
         # A file with only webhooks describes the caller, so the sides of the contract are exchanged.
@@ -224,7 +222,7 @@ class _Contract:
     def operations(self) -> Iterator[dict[str, Any]]:
         taken: set[str] = set()
         for each in self.wanted[:MAX_LIST_LENGTH]:
-            yield self._operation(each, taken)
+            yield self._operation(swagger.upgraded_operation(each, self.source), taken)
         for each in self.wanted[MAX_LIST_LENGTH:][:MAX_LISTED]:
             self.ledger.left(
                 each.path, f"A contract has at most {MAX_LIST_LENGTH} operations: select them by tag or path."

@@ -145,7 +145,9 @@ class _Converting:
         return [{kind: values.get("scope", "").split()}]
 
     def body(self, body: dict[str, Any], path: Path) -> dict[str, Any]:
-        mode = text_of(body.get("mode"))
+        mode = text_of(body.get("mode")).strip().lower()
+        if mode not in body and any(map(body.get, ("raw", *FORMS))):
+            self.ledger.left(path, "The mode of this body doesn't match its content: add an example yourself.")
         if not body.get(mode) or body.get("disabled"):
             return {}
         if mode in FORMS:
@@ -156,7 +158,11 @@ class _Converting:
     def responses(self, found: _Request) -> Iterator[tuple[str, dict[str, Any]]]:
         seen = set()
         for index, each in enumerate(map(dict_of, list_of(found.item.get("response")))):
-            at, status, body = (*found.path, "response", index), text_of(each.get("code")), text_of(each.get("body"))
+            at, status, body = (
+                (*found.path, "response", index),
+                text_of(each.get("code")).removesuffix(".0"),
+                text_of(each.get("body")),
+            )
             if status in seen:
                 self.ledger.passed(at, "A response has one example: the first with this status is used.")
                 continue

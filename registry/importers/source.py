@@ -1,42 +1,36 @@
 """Parses JSON or YAML of other tools, with the line of each value."""
 
-import itertools
 import re
-from collections.abc import Callable, Iterator, Mapping
-from typing import Any, cast
+from collections.abc import Callable, Mapping
+from typing import Any
 from urllib.parse import unquote
 
-import yaml
-
 from ..record.findings import InvalidRecord
-from ..untrusted import MAX_LONG_DIGITS, parse_long_yaml, parse_untrusted
+from ..untrusted import MAX_LONG_DIGITS, Lines, parse_long_yaml, parse_untrusted
 from .base import OTHER_FILE, Ledger, Path, pointer
 from .files import MAX_FILE_SIZE
+from .json_lines import JsonLines
 
 __all__ = ["Source", "as_written", "is_json", "read_source", "read_yaml", "without_comments"]
 
 MAX_LINE_DEPTH = 9
 LONG_TEXT, MAX_LINE_DEPTH_IN_LONG_TEXT = 2_000_000, 4
-MAX_LINES_KNOWN = 500_000
 MAX_REFERENCES_IN_A_ROW = 20
 MAX_FLOW_LENGTH = 200_000
-_JSON_TOKENS = re.compile(r'"[^"\\]*(?:\\.[^"\\]*)*"|[\[,]\s*|[\]{}:]|\n', re.DOTALL)
 _COMMENT = r"//[^\n]*|/\*.*?(?:\*/|\Z)"
 _IS_JSON = re.compile(rf"(?:\s|{_COMMENT})*+[\[{{]", re.DOTALL)
 _BESIDE_JSON = re.compile(
     rf'(?P<string>"[^"\\]*(?:\\.[^"\\]*)*"?)|(?:{_COMMENT})(?:[ \n]*+(?:{_COMMENT}))*+|,(?=(?:\s|{_COMMENT})*+[\]}}])',
     re.DOTALL,
 )
-_LOADER: Any = getattr(yaml, "CSafeLoader", yaml.SafeLoader)
 
 
 class Source:
     """Plain data with the lines of its values. A value that is nested too deeply has the line of its container."""
 
-    def __init__(self, value: Any, lines: Callable[[], dict[Path, int]]) -> None:
+    def __init__(self, value: Any, line_of: Callable[[Path], int | None] = lambda path: None) -> None:
         self.value = value
-        self._find = lines
-        self._lines: dict[Path, int] | None = None
+        self._line_of = line_of
         self.others: dict[str, Source] = {}
         """The files that references lead to, by path."""
         self.moved: dict[Path, Path] = {}
@@ -62,10 +56,8 @@ class Source:
         file, path = self._written_at(path)
         if file:
             return self.others[file].line_at(path) or 1
-        if self._lines is None:
-            self._lines = self._find()
         for length in range(min(len(path), MAX_LINE_DEPTH), 0, -1):
-            if (found := self._lines.get(path[:length])) is not None:
+            if (found := self._line_of(path[:length])) is not None:
                 return found
         return None
 
@@ -112,7 +104,7 @@ def read_source(text: str, *, is_one_of_many: bool = False) -> Source:
             value, plain = _read_json(plain)
         except InvalidRecord as refused:
             return _read_flow(plain, refused)
-        return Source(value, lambda: _kept(_json_lines(plain), plain))
+        return Source(value, JsonLines(plain).get)
     return read_yaml(text, is_one_of_many=is_one_of_many)
 
 
@@ -123,13 +115,9 @@ def is_json(text: str) -> bool:
 
 def read_yaml(text: str, *, is_one_of_many: bool = False) -> Source:
     """Parse `text` as YAML, whatever it starts with. Raises InvalidRecord with line and column."""
-    value = parse_long_yaml(text, max_bytes=MAX_FILE_SIZE, is_one_of_many=is_one_of_many)
-    return Source(value, lambda: _kept(_yaml_lines(text), text))
-
-
-def _kept(lines: Iterator[tuple[Path, int]], text: str) -> dict[Path, int]:
-    depth = MAX_LINE_DEPTH_IN_LONG_TEXT if len(text) > LONG_TEXT else MAX_LINE_DEPTH
-    return dict(itertools.islice((each for each in lines if len(each[0]) <= depth), MAX_LINES_KNOWN))
+    lines = Lines(MAX_LINE_DEPTH_IN_LONG_TEXT if len(text) > LONG_TEXT else MAX_LINE_DEPTH)
+    value = parse_long_yaml(text, max_bytes=MAX_FILE_SIZE, is_one_of_many=is_one_of_many, lines=lines)
+    return Source(value, lines.found.get)
 
 
 def _read_flow(text: str, refused: InvalidRecord) -> Source:
@@ -164,78 +152,3 @@ def _blanked(text: str) -> str:
 
 def _unescaped(step: str) -> str:
     return unquote(step).replace("~1", "/").replace("~0", "~")
-
-
-def _json_lines(text: str) -> Iterator[tuple[Path, int]]:
-    """Yield the locations in valid JSON with their lines."""
-    line, path, name = 1, list[str | int](), ""
-    for token in _JSON_TOKENS.finditer(text):
-        line += token[0].count("\n")
-        match token[0].rstrip():
-            case "":
-                pass
-            case "{":
-                path.append("")
-            case "[":
-                path.append(0)
-                yield from _place(path, line)
-            case "}" | "]":
-                path.pop()
-            case ",":
-                if path and isinstance(path[-1], int):
-                    path[-1] += 1
-                    yield from _place(path, line)
-            case ":":
-                path[-1] = name
-                yield from _place(path, line)
-            case string:
-                name = _plain(string)
-
-
-def _place(path: list[str | int], line: int) -> Iterator[tuple[Path, int]]:
-    if len(path) <= MAX_LINE_DEPTH:
-        yield tuple(path), line
-
-
-def _plain(string: str) -> str:
-    return str(parse_untrusted(string)) if "\\" in string else string[1:-1]
-
-
-def _yaml_lines(text: str) -> Iterator[tuple[Path, int]]:
-    """Yield the locations in valid YAML with their lines."""
-    path: list[str | int | None] = []
-    for event in yaml.parse(text, Loader=_LOADER):
-        if isinstance(event, yaml.CollectionEndEvent):
-            path.pop()
-            _end_value(path)
-        elif isinstance(event, yaml.NodeEvent):
-            if path and path[-1] is None:
-                path[-1] = event.value if isinstance(event, yaml.ScalarEvent) else ""
-                yield from _known(path, event)
-                continue
-            if path and isinstance(path[-1], int):
-                path[-1] += 1
-                yield from _known(path, event)
-            _step(path, event)
-
-
-def _step(path: list[str | int | None], event: yaml.NodeEvent) -> None:
-    match event:
-        case yaml.MappingStartEvent():
-            path.append(None)
-        case yaml.SequenceStartEvent():
-            path.append(-1)
-        case _:
-            _end_value(path)
-
-
-def _end_value(path: list[str | int | None]) -> None:
-    """After a value, a mapping expects its next name."""
-    if path and isinstance(path[-1], str):
-        path[-1] = None
-
-
-def _known(path: list[str | int | None], event: yaml.NodeEvent) -> Iterator[tuple[Path, int]]:
-    if len(path) <= MAX_LINE_DEPTH:
-        mark: Any = event.start_mark
-        yield cast("Path", tuple(path)), mark.line + 1

@@ -36,6 +36,8 @@ def _scheme(scheme: dict[str, Any]) -> dict[str, Any]:
 
 def upgraded_operation(operation: Operation, source: Source) -> Operation:
     """Move body and form parameters to `requestBody`, and schemas of responses to `content`."""
+    if "swagger" not in source.value:
+        return operation
     value = dict(operation.value)
     parameters = operation.parameters(source)
     value["parameters"] = [

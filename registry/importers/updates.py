@@ -60,7 +60,9 @@ def _merged(own: Any, old: Any, new: Any, path: tuple[str, ...], conflicts: list
     if _is_items(own or new):
         return _items(own or [], old or [], new or [], path, conflicts)
     is_item = path[-1].startswith("[")
+    pointer = ".".join(path).replace(".[", "[")
     if own is None and is_item:
+        conflicts.append(f"{pointer}: changed in the description, but is no longer in the record.")
         return None
     if isinstance(own or new, dict) and (new or not is_item):
         own, old, new = own or {}, old or {}, new or {}
@@ -70,7 +72,7 @@ def _merged(own: Any, old: Any, new: Any, path: tuple[str, ...], conflicts: list
         outcome = (
             "the value of the description replaces an edit" if wins else "differs from the description, and is kept"
         )
-        conflicts.append(f"{'.'.join(path).replace('.[', '[')}: {outcome}.")
+        conflicts.append(f"{pointer}: {outcome}.")
     return new if wins and path[-1] != "name" else own
 
 

@@ -7,9 +7,9 @@ from typing import Any, Literal
 
 from .json_text import MAX_DIGITS, read_json
 from .texts import decoded
-from .yaml_text import Bounds, read_yaml
+from .yaml_text import Bounds, Lines, read_yaml
 
-__all__ = ["MAX_LONG_DIGITS", "parse_long_yaml", "parse_untrusted"]
+__all__ = ["MAX_LONG_DIGITS", "Lines", "parse_long_yaml", "parse_untrusted"]
 
 MAX_LONG_DIGITS = 20
 """Schemas of other tools contain the limits of 64-bit integers."""
@@ -33,7 +33,12 @@ def parse_untrusted(
 
 
 def parse_long_yaml(
-    text: str | bytes, *, max_depth: int = 60, max_bytes: int = LONG_YAML.characters, is_one_of_many: bool = False
+    text: str | bytes,
+    *,
+    max_depth: int = 60,
+    max_bytes: int = LONG_YAML.characters,
+    is_one_of_many: bool = False,
+    lines: Lines | None = None,
 ) -> Any:
     """Like `parse_untrusted`, but for YAML files of other tools. What aliases may add grows with the text.
 
@@ -45,4 +50,4 @@ def parse_long_yaml(
         characters, values = min(characters, 5_000 + 10 * size), min(values, 200 + size // 2)
     if size > LONG_YAML.characters // 2 and max_bytes > LONG_YAML.characters:
         characters, values = 2 * size, size // 5
-    return read_yaml(decoded(text, max_bytes), max_depth, Bounds(characters, values, MAX_LONG_DIGITS))
+    return read_yaml(decoded(text, max_bytes), max_depth, Bounds(characters, values, MAX_LONG_DIGITS), lines)

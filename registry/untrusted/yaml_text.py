@@ -2,7 +2,7 @@
 
 import math
 import re
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from typing import Any, NoReturn
 
 import yaml
@@ -10,8 +10,9 @@ import yaml
 from ..record.findings import InvalidRecord
 from .texts import HIDDEN, hidden, refuse, refuse_at, short
 
-__all__ = ["Bounds", "read_yaml"]
+__all__ = ["Bounds", "Lines", "read_yaml"]
 
+MAX_LINES = 500_000
 LOADER: Any = getattr(yaml, "CSafeLoader", yaml.SafeLoader)
 _UNPRINTABLE = re.compile("[^\t\n\r -~\x85\xa0-\ud7ff\ue000-\ufefe\uff00-\ufffd\U00010000-\U0010ffff]")
 
@@ -25,12 +26,20 @@ class Bounds:
     digits: int
 
 
-def read_yaml(text: str, max_depth: int, bounds: Bounds) -> Any:
+@dataclass(slots=True)
+class Lines:
+    """Collects the line of each value by its location, down to a depth."""
+
+    depth: int = 0
+    found: dict[tuple[str | int, ...], int] = field(default_factory=dict)
+
+
+def read_yaml(text: str, max_depth: int, bounds: Bounds, lines: Lines | None = None) -> Any:
     """Parse `text` into plain data. Raises InvalidRecord with line and column."""
     if found := _UNPRINTABLE.search(text.removeprefix("\ufeff")):
         refuse(hidden(found[0]), "Remove it.", text, text.index(found[0], 1 if text[:1] == "\ufeff" else 0))
     try:
-        return _Building(max_depth, bounds).whole(text)
+        return _Building(max_depth, bounds, lines or Lines()).whole(text)
     except yaml.MarkedYAMLError as error:
         _refuse_syntax(error, text)
     except InvalidRecord:
@@ -45,7 +54,7 @@ class _Open:
     event of a `<<` key.
     """
 
-    __slots__ = ("anchor", "begun", "is_mapping", "merging", "name", "values")
+    __slots__ = ("anchor", "begun", "is_mapping", "merging", "name", "path", "values")
 
     def __init__(self, values: Any, anchor: str | None, begun: tuple[int, int]) -> None:
         self.values = values
@@ -54,6 +63,8 @@ class _Open:
         self.begun = begun
         self.name: str | None = None
         self.merging: Any = None
+        self.path: tuple[str | int, ...] | None = None
+        """The location, if the lines of its values are collected."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -68,7 +79,8 @@ class _Anchored:
 class _Building:
     """Builds plain data from the parser's events without recursion. Refuses tags, and keeps dates as text."""
 
-    def __init__(self, max_depth: int, bounds: Bounds) -> None:
+    def __init__(self, max_depth: int, bounds: Bounds, lines: Lines) -> None:
+        self.lines = lines
         self.max_depth = max_depth
         self.bounds = bounds
         self.top: _Open | None = None
@@ -137,7 +149,7 @@ class _Building:
                 top.values[top.name] = value
                 top.name = None
             else:
-                top.values.append(value)
+                self.put(value, event)
         if event.anchor is not None:
             self.anchored[event.anchor] = _Anchored(value, 1, len(text))
 
@@ -149,8 +161,14 @@ class _Building:
         if name == "<<" and event.__class__ is yaml.ScalarEvent and event.implicit[0]:
             top.merging = event
         top.name = name
+        if top.path is not None:
+            self.note_line((*top.path, name), event)
 
-    def put(self, value: Any) -> None:
+    def note_line(self, path: tuple[str | int, ...], event: Any) -> None:
+        if len(self.lines.found) < MAX_LINES:
+            self.lines.found[path] = event.start_mark.line + 1
+
+    def put(self, value: Any, event: Any) -> None:
         top = self.top
         if top is None:
             self.roots.append(value)
@@ -158,6 +176,8 @@ class _Building:
             top.values[top.name] = value
             top.name = None
         else:
+            if top.path is not None:
+                self.note_line((*top.path, len(top.values)), event)
             top.values.append(value)
 
     def start(self, event: Any) -> None:
@@ -170,11 +190,19 @@ class _Building:
         if len(self.open) >= self.max_depth:
             _refuse(event, f"is nested more than {self.max_depth} levels deep", "Flatten it.")
         values: Any = {} if event.__class__ is yaml.MappingStartEvent else []
-        self.put(values)
+        path = self.next_path() if len(self.open) < self.lines.depth else None
+        self.put(values, event)
         if event.anchor is not None:
             self.anchored[event.anchor] = None
         self.top = _Open(values, event.anchor, (self.values - 1, self.characters))
+        self.top.path = path
         self.open.append(self.top)
+
+    def next_path(self) -> tuple[str | int, ...]:
+        top = self.top
+        if top is None or top.path is None:
+            return ()
+        return (*top.path, len(top.values) if top.name is None else top.name)
 
     def end(self, event: Any) -> None:
         ended = self.open.pop()
@@ -206,7 +234,7 @@ class _Building:
             return
         if _height(found.value) + len(self.open) > self.max_depth:
             _refuse(event, f"is nested more than {self.max_depth} levels deep", "Flatten it.")
-        self.put(_copied(found.value))
+        self.put(_copied(found.value), event)
 
 
 def _copied(value: Any) -> Any:

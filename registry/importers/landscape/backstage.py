@@ -22,6 +22,7 @@ from .spellings import PROTOCOLS, TYPE_OF_PROTOCOL, choice
 
 MAX_DEFINITIONS_SIZE = 10_000_000
 """The size of all API definitions and what they add to records. Each counts once for every consumer."""
+MAX_DOCUMENTS = 50_000
 SYSTEMS = ("component", "resource")
 NOT_IMPORTED = {
     "system": "A System becomes the project of the integrations that its components consume.",
@@ -88,7 +89,10 @@ def _entities(folder: Folder, path: str, landscape: Landscape) -> Iterator[_Enti
 def _documents(text: str, path: str) -> Iterator[tuple[int, Source]]:
     """Yield each YAML document with the number of lines before it."""
     offset = 0
-    for part in [text] if is_json(text) else _SEPARATOR.split(text):
+    parts = [text] if is_json(text) else _SEPARATOR.split(text, MAX_DOCUMENTS)
+    if len(parts) > MAX_DOCUMENTS:
+        refuse(f"has more than {MAX_DOCUMENTS:,} documents", "Import the file in parts.", path)
+    for part in parts:
         if _CONTENT.search(part):
             try:
                 yield offset, read_source(part, is_one_of_many=True)

@@ -2,6 +2,7 @@
 
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, field
+from functools import cached_property
 from typing import NamedTuple
 
 __all__ = ["Entry", "Row", "limited"]
@@ -22,7 +23,7 @@ class Row(NamedTuple):
     link: str = ""
 
 
-@dataclass(frozen=True, slots=True)
+@dataclass(frozen=True)
 class Entry:
     """An operation, a channel or a type, with its tables by title."""
 
@@ -33,7 +34,7 @@ class Entry:
     tables: dict[str, list[Row]] = field(default_factory=dict)
     tags: tuple[str, ...] = ()
 
-    @property
+    @cached_property
     def words(self) -> str:
         """All that a search looks at."""
         rows = (f"{row.name} {row.type} {row.text}" for table in self.tables.values() for row in table)

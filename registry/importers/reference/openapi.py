@@ -6,6 +6,7 @@ from typing import Any
 from ..fitting import dict_of, line, list_of, prose, text_of
 from ..paths import Operation, tags_of
 from ..source import Source
+from ..swagger import upgraded_operation
 from .entries import Entry, Row
 from .schemas import SchemaTables, about
 
@@ -18,7 +19,7 @@ def entries(source: Source, operations: list[Operation]) -> Iterator[Entry]:
     schemas = SchemaTables(source)
     yield about(source)
     for each in operations:
-        yield _operation(each, schemas)
+        yield _operation(upgraded_operation(each, source), schemas)
     yield from schemas.named()
 
 

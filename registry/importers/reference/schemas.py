@@ -40,7 +40,7 @@ class SchemaTables:
         facts = [text_of(value.get("description"))]
         if choices := list_of(value.get("enum")):
             facts.append(f"One of: {', '.join(text_of(each) or 'null' for each in choices[:500])}.")
-        facts += [f"{each}: {text_of(value[each])}." for each in LIMITS if text_of(value.get(each))]
+        facts += [f"{each}: {text_of(value[each])}." for each in LIMITS if each in value and text_of(value[each])]
         facts += [f"{each}." for each in ("deprecated", "nullable", "readOnly", "writeOnly") if value.get(each) is True]
         return Row(name, kind, line(" ".join(facts), 2_000) or "", is_required, link)
 
@@ -116,7 +116,7 @@ def _fact(name: str, value: dict[str, Any], *fields: str) -> Row:
 def event_entries(events: list[dict[str, Any]]) -> Iterator[Entry]:
     """Yield the events of a record's document, and the schemas that they define."""
     for event in events:
-        schemas = SchemaTables(Source(json.loads(event.get("data_schema") or "{}"), dict))
+        schemas = SchemaTables(Source(json.loads(event.get("data_schema") or "{}")))
         rows = schemas.rows(schemas.source.value, "data") if schemas.source.value else []
         yield Entry("Event", event.get("name", ""), tables={"Data": rows})
         yield from schemas.named()

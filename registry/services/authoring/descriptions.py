@@ -1,6 +1,7 @@
 """Stores API descriptions with a draft, and returns their files unchanged."""
 
 import itertools
+import json
 import posixpath
 from collections.abc import Iterable, Sequence
 from dataclasses import asdict
@@ -43,7 +44,12 @@ def save(draft: Revision, found: importers.Description, *, by: Person, conflicts
         size=len(content),
         sha256=uploads.digest(content),
         document=found.document,
-        options={"only": found.options.only, "sides": asdict(found.options.sides), "domain": found.options.domain},
+        options={
+            "only": found.options.only,
+            "sides": asdict(found.options.sides),
+            "domain": found.options.domain,
+            "fingerprint": _fingerprint(found),
+        },
         notes=_first([*conflicts, *_sentences(found.left_out)]),
         saved_by=by,
         saved_at=timezone.now(),
@@ -82,9 +88,13 @@ def remove(draft: Revision, name: str, *, by: Person) -> None:
 
 def is_same(kept: Description | None, found: importers.Description) -> bool:
     """Whether the same files were imported with the same selection."""
-    return kept is not None and (kept.sha256, options_of(kept).only) == (
-        uploads.digest(_content(found)),
-        found.options.only,
+    return kept is not None and kept.options.get("fingerprint") == _fingerprint(found)
+
+
+def _fingerprint(found: importers.Description) -> str:
+    """Ignores paths, because Git hosts name the folder in an archive after the commit."""
+    return uploads.digest(
+        json.dumps([[*map(uploads.digest, found.files.values())], sorted(found.options.only)]).encode()
     )
 
 

@@ -4,8 +4,6 @@ from collections.abc import Container, Iterator
 from dataclasses import dataclass
 from typing import Literal
 
-from django.db import transaction
-
 from registry import permissions
 from registry.errors import Invalid
 from registry.importers import landscape
@@ -81,17 +79,16 @@ def plan(content: bytes, filename: str, *, by: Person) -> Plan:
     )
 
 
-@transaction.atomic
 def apply(planned: Plan, *, by: Person) -> None:
     """Create all that is new, or nothing."""
-    permissions.require_landscape_importer(by)
+    teams = {each.slug: planned.found.teams[each.slug] for each in _new(planned.teams)}
+    systems = {each.slug: planned.found.systems[each.slug] for each in _new(planned.systems)}
+    with entries.adding(teams, systems, by=by):
+        _create_integrations(planned, by=by)
+
+
+def _create_integrations(planned: Plan, *, by: Person) -> None:
     found = planned.found
-    for each in _new(planned.teams):
-        entries.save_team(slug=each.slug, name=each.name, contact=each.detail, by=by)
-    teams = Team.objects.in_bulk(found.teams, field_name="slug")
-    for each in _new(planned.systems):
-        text = found.systems[each.slug].get("description", "")
-        entries.save_system(slug=each.slug, name=each.name, description=text, team=teams.get(each.detail), by=by)
     rows = System.objects.filter(slug__in=found.systems).values_list("slug", "team__slug", "team__contact")
     owners = {
         slug: {"team": team or found.systems[slug].get("team"), "contact": contact} for slug, team, contact in rows

@@ -138,7 +138,7 @@ def _obstacle(step: Step, *, force: bool, by: Person) -> str:
     if current.state == Revision.State.IN_REVIEW:
         return f"Version {current.version} is in review. Wait for its approval, or withdraw it."
     if step.action == "update_draft" and not force and (name := _last_editor(current)):
-        return f"{name} edited draft {current.version} in the registry. Pull those edits, or overwrite them with force."
+        return f"{name} edited draft {current.version} in the registry. Add those edits to the file, then use --force."
     return ""
 
 

@@ -1,6 +1,7 @@
 """Creates and updates teams, systems and environments. They are identified by their slug, which can't be changed."""
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator, Mapping
+from contextlib import contextmanager
 from typing import Any, TypeVar
 
 from django.db import models, transaction
@@ -107,6 +108,38 @@ def save_environment(
     search_entries.keep(search_entries.of_environment(environment))
     _tell("environment", slug, before, after, by=by)
     return environment
+
+
+@contextmanager
+def adding(
+    teams: Mapping[str, Mapping[str, str]], systems: Mapping[str, Mapping[str, str]], *, by: Person
+) -> Iterator[None]:
+    """Add imported teams and systems by slug, in one transaction with the block.
+
+    Their events come after the block, because they lock the chain that every sign-in writes to.
+    """
+    (permissions.require_catalog_editor if teams else permissions.require_landscape_importer)(by)
+    added: list[tuple[str, str, dict[str, Any]]] = []
+    with transaction.atomic():
+        for slug, each in teams.items():
+            fields: dict[str, Any] = {"name": each["name"], "contact": each.get("contact", ""), "is_platform": False}
+            team, is_new = Team.objects.get_or_create(slug=slug, defaults=fields)
+            search_entries.keep(search_entries.of_team(team))
+            added += [("team", slug, fields)] if is_new else []
+        owners = dict(Team.objects.values_list("slug", "pk"))
+        for slug, each in systems.items():
+            fields = {
+                "name": each["name"],
+                "description": each.get("description", ""),
+                "team_id": owners.get(each.get("team", "")),
+            }
+            system, is_new = System.objects.get_or_create(slug=slug, defaults=fields)
+            IndexedParty.objects.filter(system_slug=slug).update(system=system)
+            search_entries.keep(search_entries.of_system(system))
+            added += [("system", slug, fields)] if is_new else []
+        yield
+        for noun, slug, fields in added:
+            _tell(noun, slug, {}, fields, by=by)
 
 
 def _require_new_system(slug: str, *, by: Person) -> None:

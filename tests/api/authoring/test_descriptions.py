@@ -4,7 +4,7 @@ import json
 
 from django.test import Client
 
-from registry.models import Description, Integration, System
+from registry.models import Description, Event, Integration, System
 from tests import landscape
 from tests.registry.importers.samples import CATALOG, PAYMENTS, zipped
 
@@ -45,18 +45,24 @@ def test_a_landscape_is_saved_on_request_and_only_as_a_whole(ann, speak, django_
     client, url, content = speak(ann), "/api/v1/import/landscape", zipped(PAYMENTS | {"catalog-info.yaml": CATALOG})
     refused = client.post(f"{url}?apply=true&filename=a.csv", "Name,From,To\nGood,a,b\nNew,a,c", "text/csv")
     assert refused.json()["detail"] == "a.csv: line 3: slug: is reserved"
-    with django_assert_num_queries(8):
+    with django_assert_num_queries(9):
         assert client.post(url, content, BINARY).json()["teams"][0]["action"] == "not_allowed"
     assert not System.objects.exists()
     client.post(f"{url}?apply=true", content, BINARY)
     assert Description.objects.get().integration.slug == "shop-to-bank-till"
+    assert Event.objects.filter(kind="system.added").count() == 3
 
 
 def test_an_outdated_plan_is_refused_and_nothing_is_half_applied(catalog, ann, speak, django_assert_num_queries):
     client, files = speak(ann), {"files": {"a.json": json.dumps(landscape.document())}}
     with django_assert_num_queries(9):
         assert client.post("/api/v1/plan", files, JSON).json()["items"][0]["state"] == "new"
-    with django_assert_num_queries(13):
+    with django_assert_num_queries(14):
         assert client.post("/api/v1/apply", {**files, "states": {"a.json": "0.1"}}, JSON).status_code == 409
     assert "change_note is missing" in client.post("/api/v1/apply", {**files, "submit": True}, JSON).text
     assert not Integration.objects.exists()
+
+
+def test_a_description_may_be_larger_than_other_bodies(ann, speak):
+    client = speak(ann)
+    assert client.post("/api/v1/import", {"openapi": "3.1.0", "x-long": "a" * 2_200_000}, JSON).status_code == 200

@@ -46,6 +46,11 @@ def test_postman_requests_become_operations_and_folders_tags():
     assert found.reference is not None
 
 
+def test_a_body_with_an_unknown_mode_is_reported():
+    assert 13 not in [each.line for each in imported("parcels.postman.json").left_out]
+    assert 13 in [each.line for each in read(own("parcels.postman.json").replace('"raw",', '"text",')).left_out]
+
+
 def test_a_collection_with_a_credential_is_imported_but_not_kept():
     found = read(own("parcels.postman.json").replace("{{token}}", "s3cret"))
     assert found.reference is None

@@ -19,7 +19,8 @@ def test_changes_arrive_and_edits_stay():
 
 
 def test_an_operation_that_someone_removed_stays_removed():
-    assert updated(record(PUT), record(GET, PUT), record(GET | {"summary": "New"}, PUT)).document == record(PUT)
+    result = updated(record(PUT), record(GET, PUT), record(GET | {"summary": "New"}, PUT))
+    assert (result.document, len(result.conflicts)) == (record(PUT), 1)
 
 
 def test_in_a_conflict_the_description_decides_operations_and_the_record_settings():

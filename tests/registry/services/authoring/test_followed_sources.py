@@ -101,6 +101,13 @@ def test_a_contract_has_one_source_and_addresses_are_checked(source, file_host, 
     assert "SOURCE_NETWORKS" in an_hour_later(file_host, PAYMENTS).detail
 
 
+def test_another_commit_with_the_same_description_changes_nothing(integration, file_host, ann):
+    file_host.publish({"main.zip": zipped(PAYMENTS)})
+    follow(file_host, ann, "main.zip")
+    moved = {f"4f2a/{path}": text for path, text in (PAYMENTS | {"main.py": "pass"}).items()}
+    assert an_hour_later(file_host, {"main.zip": zipped(moved)}).outcome == "unchanged"
+
+
 def test_a_schema_updates_its_event(integration, file_host, ann):
     file_host.publish({"address.avsc": ADDRESS})
     follow(file_host, ann, "address.avsc")
