@@ -13,9 +13,12 @@ from api.etags import unchanged
 from api.live import access
 from registry.live.snapshot import Grant, Scope
 from registry.live.wire import Prepared, fields
+from server.front.large_responses import MIN_SIZE
 from server.front.shared_state import Desk, bookmark, retry
 
 UNUSUAL = frozenset({b"content-length", b"transfer-encoding", b"upgrade", b"expect"})
+NO_BODY = (b"content-length", b"0")
+"""The HTTP client of Java 17 sends this header with each GET."""
 MAX_HEAD_LENGTH = 64 * 1024
 IDLE_SWEEPS = 15
 UNREAD = 64 * 1024
@@ -55,6 +58,7 @@ class SettingsProtocol(HttpToolsProtocol):
     is_overtaken = False
     was_answered = False
     is_in_head = has_ended_head = is_in_message = False
+    descriptor = 0
     head_bytes = 0
     idle_sweeps = 0
     asked_in_turn = 0
@@ -114,7 +118,7 @@ class SettingsProtocol(HttpToolsProtocol):
             self.authorization = value
         elif name == b"if-none-match":
             self.held = value if self.held is None else self.held + b"," + value
-        elif name in UNUSUAL:
+        elif name in UNUSUAL and (name, value) != NO_BODY:
             self.is_usual = False
         self.headers.append((name, value))
 
@@ -199,14 +203,16 @@ class SettingsProtocol(HttpToolsProtocol):
     def _say(self, ready: Prepared, grant: Grant) -> None:
         grant.was_used = True
         held, desk = self.held, self.desk
-        if held is None:
-            desk.counts["sent"] += 1
-            self.transport.write(desk.ok + ready.whole)
-        elif held == ready.etag:
+        if held is not None and (held == ready.etag or unchanged(held.decode("latin-1"), ready.etag.decode())):
             desk.counts["not_modified"] += 1
             self.transport.write(desk.not_modified + ready.unchanged)
+            return
+        desk.counts["sent"] += 1
+        if len(ready.whole) < MIN_SIZE:
+            self.transport.write(desk.ok + ready.whole)
         else:
-            self._send(ready, held=held)
+            self.descriptor = self.descriptor or self.transport.get_extra_info("socket").fileno()
+            desk.large.send(ready, self.transport, self.descriptor)
 
     def _consider(self, asked: SettingsRequest, *, is_last: bool = False) -> bool:
         desk = self.desk
@@ -256,13 +262,13 @@ class SettingsProtocol(HttpToolsProtocol):
             self._send(ready, held=asked.held if is_news else b"*", asked=asked)
         return True
 
-    def _send(self, ready: Prepared, *, held: bytes | None, asked: SettingsRequest | None = None) -> None:
+    def _send(self, ready: Prepared, *, held: bytes | None, asked: SettingsRequest) -> None:
         """Send the release, or a 304 response if the client already has it."""
         is_held = held is not None and (held == ready.etag or unchanged(held.decode("latin-1"), ready.etag.decode()))
         self.desk.counts["not_modified" if is_held else "sent"] += 1
         lead = self.desk.not_modified if is_held else self.desk.ok
-        rest = ready.unchanged if is_held else ready.head if asked and asked.is_head else ready.whole
-        self._write(lead, rest, keep_alive=asked is None or asked.keep_alive)
+        rest = ready.unchanged if is_held else ready.head if asked.is_head else ready.whole
+        self._write(lead, rest, keep_alive=asked.keep_alive)
 
     def _refuse(self, asked: SettingsRequest, name: str, detail: str, *, fix: str = "") -> bool:
         self.desk.counts[REFUSALS[name]] += 1

@@ -14,6 +14,7 @@ from registry.live.feed import Feed
 from registry.live.hints import Hints
 from registry.live.snapshot import Change, Scope, Snapshot
 from registry.live.wire import NOT_MODIFIED, OK, Prepared, chunk
+from server.front.large_responses import LargeResponses
 
 log = logging.getLogger(__name__)
 
@@ -42,6 +43,7 @@ class Desk:
         self.now = time.time()
         self.stale_seconds = 0
         self.lead = self.ok = self.not_modified = b""
+        self.large = LargeResponses()
         self.counts: Counter[str] = Counter()
         self.rechecks: list[tuple[int, float, Callable[[], None]]] = []
         self.bookmarked: dict[str, int] = {}
@@ -90,6 +92,7 @@ class Desk:
         age = f"Age: {self.stale_seconds}\r\nX-Settings-Stale: {self.stale_seconds}\r\n" if self.stale_seconds else ""
         self.lead = f"Date: {formatdate(self.now, usegmt=True)}\r\n{age}".encode()
         self.ok, self.not_modified = OK + self.lead, NOT_MODIFIED + self.lead
+        self.large.reset(self.ok)
         self.spread_s = min(MAX_SPREAD_S, self.followers * SPREAD_PER_FOLLOWER_S)
 
     def recheck(self, act: Callable[[], None]) -> int:

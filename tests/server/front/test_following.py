@@ -239,3 +239,8 @@ def test_the_stream_needs_a_token_that_opens_something(front: Front, given: str)
 def beat(front: Front) -> None:
     loop = front.server.servers[0].get_loop()
     asyncio.run_coroutine_threadsafe(front.desk._beat(), loop).result(10)
+
+
+def test_a_request_that_announces_an_empty_body_gets_the_stream(front: Front, token: tuple[Token, str]) -> None:
+    with front.connect() as connection:
+        assert follow(connection, token[1], Content_Length="0").event()["event"] == "bookmark"

@@ -1,0 +1,36 @@
+"""Large responses arrive whole and in order, however much of them the socket takes at once."""
+
+import asyncio
+import os
+import socket
+
+import pytest
+import uvloop
+
+from registry.live.wire import prepared_document
+from server.front.large_responses import FOLDER, MIN_READS, LargeResponses
+
+
+@pytest.mark.skipif(not os.access(FOLDER, os.W_OK), reason="needs Linux")
+def test_a_slow_reader_gets_every_byte_even_after_the_file_was_replaced() -> None:
+    ready = prepared_document("shop", "production", [("orders", 1, os.urandom(64_000))])
+    responses = LargeResponses()
+
+    async def exchange() -> None:
+        near, far = socket.socketpair()
+        (_, writer), (reader, other) = [await asyncio.open_connection(sock=each) for each in (near, far)]
+        responses.reset(b"first")
+        for lead, count in ((b"first", MIN_READS), (b"first", 20), (b"second", 1)):
+            for _ in range(count):
+                responses.send(ready, writer.transport, writer.get_extra_info("socket").fileno())
+            if count == 20:
+                assert responses._files and writer.transport.get_write_buffer_size()
+                responses.reset(b"second")
+            expected = (lead + ready.whole) * count
+            assert await reader.readexactly(len(expected)) == expected
+        writer.close()
+        assert await reader.read() == b""
+        other.close()
+
+    with asyncio.Runner(loop_factory=uvloop.new_event_loop) as runner:
+        runner.run(asyncio.wait_for(exchange(), 60))
