@@ -4,14 +4,15 @@ import argparse
 import json
 import os
 import sys
+import tempfile
 import time
 from collections.abc import Callable, Sequence
-from contextlib import closing, suppress
+from contextlib import closing, redirect_stdout, suppress
 from pathlib import Path
 from typing import Any
 from urllib.parse import quote
 
-from . import mock, records, scenario_results
+from . import config_map, mock, records, scenario_results
 from .pull import Pull
 from .release_checks import CanRelease, CanRetire, Question
 from .remote import Away, NotFound, Remote, Unauthorized, connecting, integration_path
@@ -62,7 +63,12 @@ def parser() -> argparse.ArgumentParser:
     )
     pull.add_argument("integrations", nargs="*", metavar="INTEGRATION", help="all of the token's system unless named")
     _add_registry(pull)
-    pull.add_argument("--to", type=Path, required=True, metavar="DIR", help="the folder for the files")
+    target = pull.add_mutually_exclusive_group(required=True)
+    target.add_argument("--to", type=Path, metavar="DIR", help="the folder for the files")
+    target.add_argument(
+        "--config-map", type=config_map.valid_name, metavar="NAME", help="print the files as a Kubernetes ConfigMap"
+    )
+    pull.add_argument("--optional", action="store_true", help="exit with 0 instead of 1, for an init container")
     pull.add_argument("--wait", type=float, default=10.0, metavar="SECONDS", help="try for so long; 10 unless told")
     pull.add_argument(
         "--public-key", action="append", metavar="ID=HEX", help="believe this key alone; may be given several times"
@@ -138,7 +144,23 @@ def main(arguments: Sequence[str] | None = None) -> int:
         if given.command == "mock":
             path = f"{integration_path(given.integration)}/revisions/{quote(given.version, safe='')}"
             return mocked(given, lambda: remote.document(path))
+        code = _pull(remote, given, keys)
+        return 0 if given.optional else code
+
+
+def _pull(remote: Remote, given: argparse.Namespace, keys: dict[str, str] | None) -> int:
+    if given.to:
         return pulled(Pull(remote, given.to, public_keys=keys, wait_s=given.wait), given.integrations)
+    with tempfile.TemporaryDirectory() as folder:
+        with redirect_stdout(None):
+            if pulled(Pull(remote, Path(folder), public_keys=keys, wait_s=given.wait), given.integrations):
+                return 1
+        try:
+            print(config_map.manifest(given.config_map, Path(folder)))
+        except ValueError as problem:
+            print(problem, file=sys.stderr)
+            return 1
+    return 0
 
 
 def pulled(pull: Pull, integrations: list[str]) -> int:
