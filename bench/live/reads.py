@@ -28,7 +28,7 @@ events {{ worker_connections 4096; }}
 http {{
     access_log off; sendfile on; tcp_nopush on; tcp_nodelay on; keepalive_requests 1000000000;
     open_file_cache max=10; types {{}} default_type application/json;
-    server {{ listen 127.0.0.1:{port} backlog=4096; root {folder}/files; }}
+    server {{ listen 127.0.0.1:{port} backlog=4096; root {folder}/files; error_page 405 =200 $uri; }}
 }}
 """
 ADDRESS = "/api/v1/settings/orders-to-payments"
@@ -148,6 +148,7 @@ def running(command: list[str], place: Place, folder: Path, environment: dict[st
             on_core(SERVER_CORE, command),
             cwd=PROJECT,
             env=os.environ | environment,
+            stdin=subprocess.PIPE,
             stdout=log,
             stderr=subprocess.STDOUT,
             start_new_session=True,
@@ -158,7 +159,7 @@ def running(command: list[str], place: Place, folder: Path, environment: dict[st
         yield
     finally:
         os.killpg(process.pid, signal.SIGTERM)
-        process.wait()
+        process.communicate()
 
 
 def wait_for(question: Callable[[], bool], what: str, seconds: float = 60) -> None:

@@ -1,4 +1,4 @@
-"""Runs the front's desk and protocol with generated settings: `… PORT TOKEN`. Each line on stdin is a command.
+"""Runs the front's desk and protocol with generated settings: `… PORT TOKEN [BYTES]`. Each line on stdin is a command.
 
 `memory` prints the resident memory in kilobytes. Any other word publishes a release and prints the time at which that
 began, by the monotonic clock that all processes share.
@@ -20,8 +20,8 @@ from server.front.protocol import bound
 from server.front.shared_state import Desk
 
 
-def change(number: int, token: str) -> Change:
-    body = b'{"release":%d}' % number
+def change(number: int, token: str, size: int = 0) -> Change:
+    body = (b'{"release":%d}' % number).ljust(size)
     parties = frozenset({"shop"})
     release = Release(
         "production", "orders-to-payments", number, 1, hashlib.sha256(body).hexdigest(), body, "k", "s", parties
@@ -36,9 +36,9 @@ def resident_kb() -> int:
     return pages * os.sysconf("SC_PAGE_SIZE") // 1024
 
 
-async def serve(port: int, token: str) -> None:
+async def serve(port: int, token: str, size: int = 0) -> None:
     desk = Desk(database_url="", redis_url="redis://127.0.0.1", folder=Path())
-    desk.apply(change(1, token))
+    desk.apply(change(1, token, size))
     config = uvicorn.Config(
         functools.partial(nothing),
         port=port,
@@ -67,7 +67,10 @@ async def serve(port: int, token: str) -> None:
 
     loop.add_reader(sys.stdin, heard)
     print("LISTENS", flush=True)
+    clock = asyncio.create_task(desk.run(list)) if size else None  # large responses are prepared every second
     await server.serve()
+    if clock:
+        clock.cancel()
 
 
 async def nothing(scope: object, receive: object, send: object) -> None:
@@ -78,4 +81,4 @@ if __name__ == "__main__":
     import uvloop
 
     with asyncio.Runner(loop_factory=uvloop.new_event_loop) as runner:
-        runner.run(serve(int(sys.argv[1]), sys.argv[2]))
+        runner.run(serve(int(sys.argv[1]), sys.argv[2], *map(int, sys.argv[3:])))

@@ -1,6 +1,7 @@
 /** Sends one request within its time limits. */
 /** @import { Contract } from "./api.js" */
 /** @import { PreparedRequest } from "./request.js" */
+import { borrowController, returnController } from "./controllers.js";
 import { TimeoutError } from "./errors.js";
 import { buffered } from "./response.js";
 
@@ -18,7 +19,8 @@ export async function attempt(send, { url, init }, contract, remainingMs) {
   const attemptMs = Math.max(1, Math.ceil(Math.min(remainingMs, contract.retry.attemptTimeoutMs ?? Infinity)));
   const headersMs = Math.min(attemptMs, contract.timeouts.readMs);
   const bodyMs = (init.stream ? remainingMs : attemptMs) - headersMs;
-  const controller = new AbortController();
+  const loan = borrowController();
+  const { controller } = loan;
   const cancel = () => controller.abort(init.signal?.reason);
   const expire = () => controller.abort(new TimeoutError(`${contract.name}: the provider didn't respond in time`));
   let hasHeaders = false;
@@ -33,7 +35,9 @@ export async function attempt(send, { url, init }, contract, remainingMs) {
     hasHeaders = true;
     const { status } = response;
     if (init.stream || !response.body) return { status, response };
-    return { status, response: buffered(response, await response.arrayBuffer()) };
+    const bytes = await response.arrayBuffer();
+    returnController(loan);
+    return { status, response: buffered(response, bytes) };
   } catch (error) {
     init.signal?.throwIfAborted();
     if (signal.aborted) return { status: 0, error: signal.reason };

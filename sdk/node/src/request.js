@@ -60,5 +60,10 @@ function resolve(path, endpoint) {
 
 /** @param {RequestInit["headers"]} headers @returns {Record<string, string>} */
 function lowerCased(headers) {
-  return headers ? Object.fromEntries(new Headers(headers)) : {};
+  /** @type {Record<string, string>} */
+  const result = {};
+  // Creating a Headers object is slow, so plain objects are read directly.
+  const entries = headers && Symbol.iterator in headers ? new Headers(headers) : Object.entries(headers ?? {});
+  for (const [name, value] of entries) result[name.toLowerCase()] = String(value);
+  return result;
 }

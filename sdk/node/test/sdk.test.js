@@ -56,6 +56,15 @@ test("an abort or an invalid request is neither retried nor a failure", async (t
   assert.deepEqual(getEventListeners(controller.signal, "abort"), []);
 });
 
+test("an abort affects neither an earlier response nor a later call", async (t) => {
+  const controller = new AbortController();
+  const { call } = await setUp(t, (response, count) => (count === 2 ? controller.abort() : response.end("whole")));
+  const earlier = await call("");
+  await assert.rejects(call("", { signal: controller.signal }), { name: "AbortError" });
+  assert.equal((await call("")).verdict.attempts, 1);
+  assert.equal(await earlier.text(), "whole");
+});
+
 test("a streamed body ends with the total time", async (t) => {
   const contract = { timeouts: { total_ms: 1_500 } };
   const { call } = await setUp(t, (response) => response.write("first"), { contract });

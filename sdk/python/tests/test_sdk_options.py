@@ -4,11 +4,12 @@ import ssl
 from collections.abc import Callable
 from pathlib import Path
 from typing import Any
+from uuid import UUID
 
 import httpx
 import pytest
 from conftest import Call, certified
-from integration_registry import VERDICT, Integration
+from integration_registry import VERDICT, Integration, OfflineRegistry
 from integration_registry.routes import Pattern, Routes
 from sdk_contract.provider import Provider, Reply
 
@@ -144,3 +145,14 @@ def test_mounts_are_chosen_as_httpx_chooses_them(url: str) -> None:
 def test_a_place_without_a_scheme_is_refused() -> None:
     with pytest.raises(ValueError, match="'https' is no place"):
         Pattern("https")
+
+
+@pytest.mark.parametrize("endpoint", ["http://test", "http://test/v1/", "http://test/v1?key=1"])
+def test_paths_and_cookies_are_handled_as_by_httpx(endpoint: str) -> None:
+    transport = httpx.MockTransport(lambda _: httpx.Response(200, headers={"Set-Cookie": "seen=1; Path=/"}))
+    integration = OfflineRegistry({"orders": {"contracts": {"api": {"endpoint": endpoint}}}}).integration("orders")
+    ours, bare = integration.http("api", transport=transport), httpx.Client(base_url=endpoint, transport=transport)
+    for path in ("", "a", "/a/b/", "//other/a", "é", "../a", "a?b=1", "http://other/a"):
+        sent, expected = ours.get(path).request, bare.get(path).request
+        assert (sent.url, sent.headers.get("Cookie")) == (expected.url, expected.headers.get("Cookie"))
+        assert str(UUID(sent.headers["X-Request-ID"], version=4)) == sent.headers["X-Request-ID"]

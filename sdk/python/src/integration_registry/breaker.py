@@ -30,6 +30,7 @@ class Breaker:
         self._trials = self._passed = 0
         self._trial_at = now
         self._counts: deque[tuple[float, int, int]] = deque()
+        self._calls = self._failures = 0
 
     def admit(self, rules: Rules | None, now: float) -> Permit | None:
         """Return a permit, or None if the call must fail immediately."""
@@ -103,8 +104,11 @@ class Breaker:
         self._generation += 1
         self._trials = self._passed = 0
         self._counts.clear()
+        self._calls = self._failures = 0
 
     def _count(self, failed: bool, rules: Rules, now: float) -> None:
+        self._calls += 1
+        self._failures += failed
         step = rules.window_seconds / STEPS
         if self._counts and now - self._counts[-1][0] < step:
             at, calls, failures = self._counts.pop()
@@ -114,10 +118,10 @@ class Breaker:
 
     def _is_too_much(self, rules: Rules, now: float) -> bool:
         while self._counts and now - self._counts[0][0] >= rules.window_seconds:
-            self._counts.popleft()
-        calls = sum(each[1] for each in self._counts)
-        failures = sum(each[2] for each in self._counts)
-        return calls >= rules.minimum_calls and failures * 100 >= rules.failure_percent * calls
+            _, calls, failures = self._counts.popleft()
+            self._calls -= calls
+            self._failures -= failures
+        return self._calls >= rules.minimum_calls and self._failures * 100 >= rules.failure_percent * self._calls
 
 
 _FORCED: dict[str, State] = {"open": "forced_open", "closed": "forced_closed"}

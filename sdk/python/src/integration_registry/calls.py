@@ -27,7 +27,7 @@ or is not valid HTTP.
 """
 
 
-@dataclass(frozen=True, slots=True)
+@dataclass(slots=True)
 class Send:
     """Send a request, with time limits for the connection, each read, the attempt, and the whole call."""
 

@@ -1,6 +1,8 @@
 """httpx clients that use the base URL and policies of the current settings, and support httpx's own options."""
 
+import re
 from collections.abc import Callable, Mapping
+from functools import lru_cache
 from importlib.util import find_spec
 from typing import Any
 
@@ -28,6 +30,7 @@ HTTPX = frozenset(
     {"auth", "params", "headers", "cookies", "timeout", "follow_redirects", "max_redirects", "event_hooks"}
     | {"default_encoding"}
 )
+_PLAIN_PATH = re.compile(r"/?[\w-][\w/-]*")
 
 
 def connections(options: dict[str, Any], transport: httpx.BaseTransport | None) -> httpx.BaseTransport:
@@ -79,9 +82,26 @@ def _routes(chosen: Mapping[str, Any]) -> dict[str, Any]:
     return {name: chosen[name] for name in ("mounts", "proxy", "trust_env") if name in chosen}
 
 
+@lru_cache(maxsize=256)
 def _address(text: str) -> httpx.URL:
     url = httpx.URL(text)
     return url if url.raw_path.endswith(b"/") else url.copy_with(raw_path=url.raw_path + b"/")
+
+
+def _joined(endpoint: Callable[[], str], url: httpx.URL | str) -> httpx.URL | str:
+    """Join a plain path to the endpoint as text, so that httpx parses one URL instead of two."""
+    if not isinstance(url, str) or not _PLAIN_PATH.fullmatch(url):
+        return url
+    base = endpoint()
+    return url if "?" in base or "#" in base else f"{base.removesuffix('/')}/{url.removeprefix('/')}"
+
+
+class _Cookies(httpx.Cookies):
+    """Skips responses without cookies, on which httpx otherwise spends a fifth of its time."""
+
+    def extract_cookies(self, response: httpx.Response) -> None:
+        if "set-cookie" in response.headers or "set-cookie2" in response.headers:
+            super().extract_cookies(response)
 
 
 class Client(httpx.Client):
@@ -90,6 +110,7 @@ class Client(httpx.Client):
     def __init__(self, endpoint: Callable[[], str], transport: httpx.BaseTransport, **options: Any) -> None:
         self._endpoint = endpoint
         super().__init__(**{"timeout": None, **options}, transport=transport, trust_env=False)
+        self._cookies = _Cookies(self.cookies.jar)
 
     @property
     def base_url(self) -> httpx.URL:
@@ -98,6 +119,9 @@ class Client(httpx.Client):
     @base_url.setter
     def base_url(self, url: httpx.URL | str) -> None:
         self._endpoint = lambda: str(url)
+
+    def build_request(self, method: str, url: httpx.URL | str, **options: Any) -> httpx.Request:
+        return super().build_request(method, _joined(self._endpoint, url), **options)
 
     def send(self, request: httpx.Request, *, stream: bool = False, **options: Any) -> httpx.Response:
         request.extensions = {**request.extensions, VERDICT: "stream" if stream else "whole"}
@@ -110,6 +134,7 @@ class AsyncClient(httpx.AsyncClient):
     def __init__(self, endpoint: Callable[[], str], transport: httpx.AsyncBaseTransport, **options: Any) -> None:
         self._endpoint = endpoint
         super().__init__(**{"timeout": None, **options}, transport=transport, trust_env=False)
+        self._cookies = _Cookies(self.cookies.jar)
 
     @property
     def base_url(self) -> httpx.URL:
@@ -118,6 +143,9 @@ class AsyncClient(httpx.AsyncClient):
     @base_url.setter
     def base_url(self, url: httpx.URL | str) -> None:
         self._endpoint = lambda: str(url)
+
+    def build_request(self, method: str, url: httpx.URL | str, **options: Any) -> httpx.Request:
+        return super().build_request(method, _joined(self._endpoint, url), **options)
 
     async def send(self, request: httpx.Request, *, stream: bool = False, **options: Any) -> httpx.Response:
         request.extensions = {**request.extensions, VERDICT: "stream" if stream else "whole"}

@@ -64,7 +64,9 @@ class Limiter:
         """Count a call under every limit. If a limit is reached, return that limit and count nothing."""
         limits = tuple(limits)
         for limit in limits:
-            window = self._windows.setdefault(limit.name, Window(limit.seconds))
+            if limit.name not in self._windows:
+                self._windows[limit.name] = Window(limit.seconds)
+            window = self._windows[limit.name]
             if window.taken(now) >= limit.calls:
                 return Full(limit, window.room_in(limit.calls, now))
         for limit in limits:

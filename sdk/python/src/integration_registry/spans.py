@@ -37,7 +37,7 @@ def calling(contract: str, request: httpx.Request, settings: Tracing, random: Ra
         "http.request.method": request.method,
         "server.address": url.host,
         "server.port": url.port or {"http": 80}.get(url.scheme, 443),
-        "url.full": str(url.copy_with(query=None, fragment=None, username=None, password=None)),
+        "url.full": f"{url.scheme}://{url.netloc.decode()}{url.raw_path.decode().partition('?')[0]}",
         "registry.contract": contract,
     }
     parent = _parent(request.headers.get("traceparent"), settings, random)

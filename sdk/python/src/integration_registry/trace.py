@@ -1,8 +1,8 @@
 """The headers X-Request-ID, traceparent and tracestate, taken from the incoming request or created for the call."""
 
+import os
 import re
 import secrets
-import uuid
 from collections.abc import Iterator
 from contextlib import contextmanager
 from contextvars import ContextVar
@@ -46,8 +46,8 @@ def tracing(
 def add_headers(request: httpx.Headers, settings: Tracing, random: Random) -> None:
     """Add the request id and the trace to a call, the same for all its attempts. Existing headers are kept."""
     wanted = {name.lower(): name for name in settings.headers}
-    if "x-request-id" in wanted:
-        request.setdefault(wanted["x-request-id"], _REQUEST_ID.get() or str(uuid.uuid4()))
+    if "x-request-id" in wanted and "x-request-id" not in request:
+        request[wanted["x-request-id"]] = _REQUEST_ID.get() or new_uuid()
     if "traceparent" not in wanted or "traceparent" in request:
         return
     found = incoming()
@@ -56,6 +56,13 @@ def add_headers(request: httpx.Headers, settings: Tracing, random: Random) -> No
     state = (_TRACESTATE.get() or "").strip()
     if child and state and state.isascii() and state.isprintable():  # tracestate is only valid with its own trace
         request.setdefault("tracestate", state)
+
+
+def new_uuid() -> str:
+    """Return what `str(uuid.uuid4())` does, faster."""
+    digits = os.urandom(16).hex()
+    variant = "89ab"[int(digits[16], 16) % 4]
+    return f"{digits[:8]}-{digits[8:12]}-4{digits[13:16]}-{variant}{digits[17:20]}-{digits[20:]}"
 
 
 def incoming() -> Parent | None:
@@ -74,8 +81,9 @@ def parse(traceparent: str | None) -> Parent | None:
 def is_sampled(settings: Tracing, random: Random) -> bool:
     """Decide whether a new trace is sampled, as the design record says."""
     percent = 100.0 if settings.sampling_percent is None else settings.sampling_percent
-    return random.uniform(0, 100) < percent
+    return percent >= 100 or random.uniform(0, 100) < percent
 
 
 def _begun(settings: Tracing, random: Random) -> str:
-    return f"00-{secrets.token_hex(16)}-{secrets.token_hex(8)}-{int(is_sampled(settings, random)):02x}"
+    digits = os.urandom(24).hex()
+    return f"00-{digits[:32]}-{digits[32:]}-{int(is_sampled(settings, random)):02x}"

@@ -7,7 +7,6 @@ from dataclasses import dataclass
 from datetime import UTC, datetime
 from random import SystemRandom
 from typing import Any, Protocol
-from uuid import uuid4
 
 import anyio
 import httpx
@@ -19,6 +18,7 @@ from .credentials import Credentials
 from .errors import OutOfTime
 from .line import Line
 from .settings import Contract, Tracing
+from .trace import new_uuid
 from .wire import DeadlineTransport, ending_at
 
 VERDICT = "integration_registry"
@@ -48,7 +48,8 @@ class Attempt:
         if self.response is None:
             assert self.problem
             return Failed(_kind(self.problem))
-        told = retry_after.seconds(self.response.headers.get("Retry-After"), datetime.now(UTC))
+        headers = self.response.headers
+        told = retry_after.seconds(headers["Retry-After"], datetime.now(UTC)) if "Retry-After" in headers else None
         return Answered(self.response.status_code, told)
 
 
@@ -60,9 +61,11 @@ class _Common:
 
     def _prepare(self, request: httpx.Request, contract: Contract) -> Asked:
         header = contract.idempotency_header
+        has_key = False
         if header and contract.idempotent is not False and request.method not in SAFE:
-            request.headers.setdefault(header, self._key.format(uuid4()))
-        has_key = bool(header and contract.idempotent is not False and request.headers.get(header))
+            if header not in request.headers:
+                request.headers[header] = self._key.format(new_uuid())
+            has_key = bool(request.headers[header])
         return Asked(request.method, has_key, can_refresh=self._credentials is not None)
 
     def _finish(self, verdict: Verdict, attempt: Attempt, contract: Contract) -> httpx.Response:
@@ -272,7 +275,7 @@ def _parts(response: httpx.Response, ends_at: float) -> Iterator[bytes]:
             if time.monotonic() >= ends_at:
                 raise httpx.ReadTimeout("the time of this attempt is over")
     finally:
-        response.close()
+        response.stream.close()
 
 
 async def _body(response: httpx.Response) -> bytes:
@@ -280,16 +283,18 @@ async def _body(response: httpx.Response) -> bytes:
     try:
         return b"".join([part async for part in response.stream])
     finally:
-        await response.aclose()
+        await response.stream.aclose()
 
 
 def _whole(response: httpx.Response, body: bytes) -> httpx.Response:
     """Return the same response with its body loaded, still in its original encoding."""
+    response.extensions.pop("network_stream", None)
+    response.stream = httpx.ByteStream(body)
+    if not response.is_closed:
+        return response
+    # A mock's response is closed from the start, and may be returned again.
     return httpx.Response(
-        response.status_code,
-        headers=response.headers,
-        stream=httpx.ByteStream(body),
-        extensions={name: each for name, each in response.extensions.items() if name != "network_stream"},
+        response.status_code, headers=response.headers, stream=response.stream, extensions=response.extensions
     )
 
 

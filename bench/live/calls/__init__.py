@@ -1,0 +1,1 @@
+"""Measures what the SDKs add to a call."""
