@@ -259,7 +259,15 @@ class SearchAnswer(Shape):
 
 
 ReleaseKind = Literal[
-    "approval", "published", "scheduled", "promoted", "rolled_back", "overridden", "override_ended", "restored"
+    "approval",
+    "published",
+    "scheduled",
+    "promoted",
+    "rolled_back",
+    "overridden",
+    "override_ended",
+    "restored",
+    "rollout",
 ]
 Uptake = Literal["on", "behind", "refused", "differs", "silent", "unknown"]
 Reason = Annotated[str, StringConstraints(strict=True, max_length=2_000)]

@@ -16,7 +16,7 @@ from api.authoring import (
 )
 from api.catalogue import entries, topics
 from api.dead_letters import letters
-from api.live import instances, ofrep, release_checks, releases, renderings, signed_settings, spring, xds
+from api.live import instances, ofrep, release_checks, releases, renderings, rollouts, signed_settings, spring, xds
 from api.monitoring import alerts, badge, health, metrics, pacts, rendered_files, scenario_results, synthetic_checks
 
 register_converter(converters.Name, "name")
@@ -66,6 +66,10 @@ urlpatterns = [
     path(f"{ONE}/can-release", release_checks.CanRelease.as_view(), name="api-can-release"),
     path(f"{ONE}/can-retire", release_checks.CanRetire.as_view(), name="api-can-retire"),
     path(f"{ONE}/scenario-results", scenario_results.ScenarioResultList.as_view(), name="api-scenario-results"),
+    path(f"{ONE}/rollouts", rollouts.RolloutList.as_view(), name="api-rollouts"),
+    path(f"{ONE}/rollouts/<int:key>", rollouts.OneRollout.as_view(), name="api-rollout"),
+    path(f"{ONE}/rollouts/<int:key>/complete", rollouts.CompleteRollout.as_view(), name="api-rollout-complete"),
+    path(f"{ONE}/rollouts/<int:key>/roll-back", rollouts.RollBackRollout.as_view(), name="api-rollout-roll-back"),
     path(f"{ONE}/overrides", releases.OverrideList.as_view(), name="api-overrides"),
     path(f"{ONE}/overrides/<int:key>/end", releases.EndOverride.as_view(), name="api-override-end"),
     path(f"{ONE}/board", releases.Board.as_view(), name="api-board"),

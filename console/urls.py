@@ -31,7 +31,7 @@ from console.authoring import (
 )
 from console.catalogue import editing, environments, landscape, systems, teams, topics
 from console.dead_letters import brokers, bulk_actions, cause, letter, letters, redrives, sources
-from console.live import board, dialects, live, overrides, releases
+from console.live import board, dialects, live, overrides, releases, rollouts
 from console.monitoring import alerts, monitoring, synthetic_checks
 from console.notifications import notices, webhooks
 from console.review import approval_rules, review, signing, threads, verification
@@ -160,6 +160,7 @@ urlpatterns = [
     page("integrations/<plain:slug>/live/release/", releases.release, "release"),
     page("integrations/<plain:slug>/live/roll-back/", releases.roll_back, "roll-back"),
     page("integrations/<plain:slug>/live/scheduled/<int:key>/cancel/", releases.cancel, "scheduled-cancel"),
+    page("integrations/<plain:slug>/live/rollouts/<int:key>/", rollouts.rollout, "rollout"),
     page("integrations/<plain:slug>/live/override/", overrides.begin, "override-new"),
     page("integrations/<plain:slug>/live/overrides/<int:key>/", overrides.override, "override"),
     page("integrations/<plain:slug>/libraries/", dialects.readings, "dialects"),

@@ -8,7 +8,7 @@ from registry.services import outbox
 from registry.services.accounts import delegations
 from registry.services.audit import announcements
 from registry.services.authoring import followed_sources, rechecks, surveys, uploads
-from registry.services.live import instances, overrides, schedules
+from registry.services.live import instances, overrides, rollouts, schedules
 from registry.services.monitoring import (
     alerts,
     heartbeat,
@@ -69,10 +69,11 @@ def read_followed_sources() -> None:
 
 @shared_task(name="registry.tasks.keep_time")  # type: ignore[untyped-decorator]
 def keep_time() -> None:
-    """Run what is due: end overrides, make scheduled releases, and start delegations."""
+    """Run what is due: end overrides, make scheduled releases, watch rollouts, and start delegations."""
     heartbeat.beat()
     overrides.expire_due()
     schedules.release_due()
+    rollouts.watch()
     delegations.announce_begun()
 
 

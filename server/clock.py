@@ -1,4 +1,4 @@
-"""Ends overrides and makes scheduled releases on time. Runs in the web processes, so that it does not need a worker."""
+"""Ends overrides and rollouts, and makes scheduled releases. Runs in the web processes, so that it needs no worker."""
 
 import logging
 import threading
@@ -6,7 +6,7 @@ import time
 
 from django.db import DatabaseError, close_old_connections
 
-from registry.services.live import overrides, schedules
+from registry.services.live import overrides, rollouts, schedules
 
 log = logging.getLogger(__name__)
 
@@ -27,11 +27,12 @@ def _run() -> None:
 
 
 def tick() -> None:
-    """End expired overrides and make scheduled releases. Several processes can do this at the same time."""
+    """Do what is due. Several processes can do this at the same time."""
     try:
         close_old_connections()
         overrides.expire_due()
         schedules.release_due()
+        rollouts.watch()
     except DatabaseError as problem:
         log.warning("overrides and scheduled releases wait for the database: %s", problem)
     finally:

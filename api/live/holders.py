@@ -52,8 +52,9 @@ def grant(presented_digest: str) -> Grant:
 
 
 def settings(release: Served) -> dict[str, Any]:
-    """Parse the body of a release."""
+    """Parse the body of a release. Clients of other protocols don't take part in rollouts."""
     read: dict[str, Any] = json.loads(release.body)
+    read.pop("rollout", None)
     return read
 
 

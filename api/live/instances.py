@@ -36,7 +36,7 @@ class InstanceReports(APIView):
         """Report which release this process uses, its circuit breakers, and its totals since it started.
 
         Send a report after each change and every `report_every_seconds`. After three missing reports the instance is
-        silent.
+        silent. A client that can take part in rollouts sends the header `X-Settings-Features: rollouts`.
         """
         told = bodies.shaped(request, shapes.InstanceReport)
         by = request.user
@@ -48,6 +48,7 @@ class InstanceReports(APIView):
             environment=by.token.environment,
             instance=told.instance,
             sdk=told.sdk,
+            follows_rollouts="rollouts" in map(str.strip, request.headers.get("X-Settings-Features", "").split(",")),
             started_at=told.started_at,
             integrations={slug: _reported(each) for slug, each in told.integrations.items()},
         )

@@ -170,6 +170,7 @@ def board_line(row: Standing) -> shapes.BoardLine:
         instances=row.uptake.counts,
         override=override_shape(row.override) if row.override else None,
         scheduled=scheduled_shape(row.scheduled) if row.scheduled else None,
+        rollout=row.rollout.pk if row.rollout else None,
     )
 
 

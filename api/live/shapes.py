@@ -9,6 +9,7 @@ from api.shapes import Moment, Reason, ReleaseKind, ReleaseNumber, Seen, Shape, 
 from registry.models.instances import LATENCY_BUCKETS_MS
 from registry.record.contracts import ErrorRow
 from registry.record.policy import CircuitBreaker, RateLimit, Retry, Timeouts
+from registry.services.live.rollouts import Plan
 
 
 class LiveCircuitBreaker(CircuitBreaker):
@@ -84,6 +85,23 @@ class TracingSettings(Shape):
     """The percentage of calls to trace, as decimal text."""
 
 
+class LiveRollout(Shape):
+    """A version that some instances use first. They use these fields instead of those of the release."""
+
+    instances: list[str]
+    """The instances, each as the first 16 hexadecimal digits of the SHA-256 of its name."""
+    revision: str
+    """The new version."""
+    content_hash: str = Field(pattern="^[0-9a-f]{64}$")
+    """The SHA-256 of that version. The instances report it."""
+    contracts: dict[str, ContractSettings]
+    """The contracts by name."""
+    topics: dict[str, TopicSettings]
+    """The topics by name."""
+    tracing: TracingSettings
+    """How calls are traced."""
+
+
 class LiveSettings(Shape):
     """The settings of an integration in one environment."""
 
@@ -109,6 +127,8 @@ class LiveSettings(Shape):
     """How calls are traced."""
     override: LiveOverride | None = None
     """The override that is included. Absent if there is none."""
+    rollout: LiveRollout | None = None
+    """The running rollout. Absent if there is none. Clients can ignore it."""
 
 
 class AllLiveSettings(Shape):
@@ -433,6 +453,85 @@ class Overrides(Shape):
     """The overrides, newest first."""
 
 
+class NewRollout(Shape):
+    """A version to release gradually."""
+
+    environment: Text
+    """The slug of the environment."""
+    revision: str = Field(pattern=r"^[0-9]{1,4}\.[0-9]{1,4}$", examples=["1.2"])
+    """An approved version."""
+    percent: int = Field(default=Plan().percent, strict=True)
+    """The share of instances that get it first, from 1 to 50. It is rounded up to whole instances."""
+    minutes: int = Field(default=Plan().minutes, strict=True)
+    """How long they are watched, from 2 to 1,440 minutes."""
+    tolerance_percent: int = Field(default=Plan().tolerance_percent, strict=True)
+    """By how many percentage points their error rate may exceed that of the others, from 0 to 50."""
+    reason: Reason = ""
+    """The reason, if any."""
+    seen: Seen
+    """The number of the current release, as you know it. If it has changed, the response is 409."""
+
+
+class EndOfRollout(Shape):
+    """A request to end a rollout early."""
+
+    note: Reason = ""
+    """An optional comment."""
+
+
+class RolloutGroup(Shape):
+    """The instances that use one version during a rollout."""
+
+    revision: str
+    """The version."""
+    instances: int
+    """The number of instances at the start."""
+    calls: int
+    """Their attempts, including rejected ones."""
+    errors: int
+    """The attempts that failed, or that a circuit breaker or a rate limit rejected."""
+
+
+class Rollout(Shape):
+    """A gradual release."""
+
+    id: int
+    """The ID of the rollout."""
+    environment: str
+    """The slug of the environment."""
+    release: int
+    """The number of the release that started it."""
+    state: Literal["running", "completed", "rolled_back", "replaced"]
+    """Whether it is running, or how it ended. Any other release replaces it."""
+    new: RolloutGroup
+    """The instances with the new version."""
+    previous: RolloutGroup
+    """The other instances."""
+    tolerance_percent: int
+    """By how many percentage points the error rate may be higher with the new version."""
+    reason: str
+    """The reason, if one was given."""
+    started_by: str
+    """The username of the person who started it."""
+    started_at: datetime
+    """When it started."""
+    due_at: datetime
+    """When all instances get the version, unless it is rolled back."""
+    ended_at: datetime | None
+    """When it ended. Null while it is running."""
+    ended_by: str | None
+    """The username of the person who ended it early."""
+    end_note: str
+    """Why it ended."""
+
+
+class Rollouts(Shape):
+    """The rollouts of an integration."""
+
+    items: list[Rollout]
+    """The rollouts, newest first."""
+
+
 class Scheduled(Shape):
     """A scheduled release."""
 
@@ -461,6 +560,8 @@ class BoardLine(Shape):
     """The active override."""
     scheduled: Scheduled | None
     """The scheduled release."""
+    rollout: int | None
+    """The ID of the running rollout."""
 
 
 class Board(Shape):

@@ -20,9 +20,18 @@ from registry import permissions
 from registry.errors import DomainError, Invalid
 from registry.models import Environment, Integration, Release, Revision, ScheduledRelease, keyset
 from registry.record.findings import Problem
-from registry.services.live import release_checks, releases, schedules
+from registry.services.live import release_checks, releases, rollouts, schedules
 
 MAX_RELEASES = 25
+PLAN_FIELDS = (
+    ("percent", "Share of instances, in percent", "Rounded up to whole instances."),
+    ("minutes", "Minutes to watch", "After that, all instances get the version."),
+    (
+        "tolerance_percent",
+        "Tolerance, in percentage points",
+        "It is rolled back if its error rate exceeds that of the other instances by more.",
+    ),
+)
 ASKS = require_http_methods(["GET", "HEAD", "POST"])
 
 
@@ -58,6 +67,8 @@ def diff(request: HttpRequest, slug: str) -> HttpResponse:
     new = _release(integration, environment, request.GET.get("to", ""))
     if request.GET.get("from"):
         old: Release | None = _release(integration, environment, request.GET["from"])
+    elif new.kind == Release.Kind.ROLLOUT:
+        return redirect("rollout", slug, new.rollout.pk)
     else:
         earlier = _of(integration, environment).filter(number__lt=new.number)
         old = earlier.order_by("-number").first()
@@ -102,6 +113,9 @@ def release(request: HttpRequest, slug: str) -> HttpResponse:
         "is_served": is_served,
         "problems": {each.path: each for each in problems},
         "posted": request.POST,
+        "plan": [
+            (name, *texts, request.POST.get(name, getattr(rollouts.Plan(), name))) for name, *texts in PLAN_FIELDS
+        ],
         "checks": [] if is_served else release_checks.of_release(integration, revision, environment),
         **_told(difference(before, then)),
     }
@@ -112,6 +126,9 @@ def _released(
     request: HttpRequest, integration: Integration, environment: Environment, revision: Revision, by: Any
 ) -> HttpResponse:
     reason, seen = request.POST.get("reason", ""), number(request.POST.get("seen", ""))
+    if request.POST.get("when") == "gradually":
+        started = rollouts.start(revision, environment, _plan(request.POST), by=by, reason=reason, seen=seen)
+        return redirect("rollout", integration.slug, started.pk)
     if request.POST.get("when") == "later":
         made = schedules.schedule(revision, environment, due_at=_moment(request.POST), by=by, reason=reason)
         words = f"{revision.version} will be served in {environment.name} from {made.due_at:%d %B %Y, %H:%M} UTC."
@@ -200,6 +217,12 @@ def _of(integration: Integration, environment: Environment) -> Any:
 def _release(integration: Integration, environment: Environment, text: str) -> Release:
     found: Release = get_object_or_404(_of(integration, environment), number=number(text))
     return found
+
+
+def _plan(posted: Any) -> rollouts.Plan:
+    """Read the plan of a rollout. A value that isn't a number is refused as out of range."""
+    values = {name: number(posted.get(name, "").strip()) for name in rollouts.RANGES}
+    return rollouts.Plan(**{name: -1 if value is None else value for name, value in values.items()})
 
 
 def _moment(posted: Any) -> datetime:

@@ -33,6 +33,7 @@ from .redrives import RedriveAttempt, RedriveItem, RedriveJob
 from .releases import Release, ReleaseCounter
 from .reviews import ALL_FIVE, MEANINGS, ROLE_SECTIONS, Review, Role, SignOff
 from .revisions import Contribution, Revision
+from .rollouts import Rollout
 from .scenarios import ScenarioResult
 from .schedules import ScheduledRelease
 from .search import SearchEntry, SearchWord
@@ -110,6 +111,7 @@ __all__ = [
     "Review",
     "Revision",
     "Role",
+    "Rollout",
     "SavedView",
     "ScenarioResult",
     "ScheduledRelease",

@@ -38,6 +38,7 @@ class Instance(models.Model):
     environment = models.ForeignKey(Environment, on_delete=models.PROTECT, related_name="instances")
     name = models.CharField(max_length=200)
     sdk = models.CharField(max_length=200)
+    follows_rollouts = models.BooleanField(default=False, db_default=False)
     started_at = models.DateTimeField()
     seen_at = models.DateTimeField()
 

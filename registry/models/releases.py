@@ -40,6 +40,7 @@ class Release(models.Model):
         OVERRIDDEN = "overridden", "Override started"
         OVERRIDE_ENDED = "override_ended", "Override ended"
         RESTORED = "restored", "Released again after a restore"
+        ROLLOUT = "rollout", "Rollout started"
 
     integration = models.ForeignKey(Integration, on_delete=models.PROTECT, related_name="releases")
     environment = models.ForeignKey(Environment, on_delete=models.PROTECT, related_name="releases")

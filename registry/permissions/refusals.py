@@ -140,6 +140,11 @@ def require_overrider(by: Person) -> None:
         raise NotAllowed("Only people on call can override live settings.", "Ask the person on call.")
 
 
+def require_rollout_stopper(by: Person) -> None:
+    if not rights.may_stop_rollout(by):
+        raise NotAllowed("Only people on call and approvers can roll back a rollout.", "Ask the person on call.")
+
+
 def require_override_ender(by: Person) -> None:
     if not rights.may_end_override(by):
         raise NotAllowed("Only people on call and approvers can end an override.", "Ask the person on call.")

@@ -124,6 +124,11 @@ def may_override(person: Person) -> bool:
     return holds(person, "override_settings")
 
 
+def may_stop_rollout(person: Person) -> bool:
+    """Whether the user may roll back a running rollout."""
+    return may_override(person) or may_release(person)
+
+
 def may_end_override(person: Person) -> bool:
     """Whether the user may end an override early."""
     return holds(person, "override_settings") or holds(person, "approve_revision")

@@ -17,6 +17,7 @@ from registry.models import (
     Membership,
     Person,
     Revision,
+    Rollout,
     ScheduledRelease,
     Team,
     Thread,
@@ -140,6 +141,17 @@ def side(slug, word, *, system, team, topics_of=""):
     scheduled = ScheduledRelease.objects.create(
         **here, revision=approved, due_at=soon, reason=word, scheduled_by=by, scheduled_at=now
     )
+    rollout = Rollout.objects.create(
+        **here,
+        revision=approved,
+        release=integration.releases.filter(environment=place).earliest("number"),
+        chosen_instances=1,
+        total_instances=2,
+        tolerance_percent=5,
+        started_by=by,
+        started_at=now,
+        due_at=soon,
+    )
     Alert.objects.create(**here, fingerprint=word, name=word, severity="critical", started_at=now, seen_at=now)
     messaging = Revision.objects.filter(integration__slug=topics_of or slug).latest("id").record
     return Side(
@@ -165,6 +177,7 @@ def side(slug, word, *, system, team, topics_of=""):
             "threads/key": thread.pk,
             "proposals/key": comment.pk,
             "overrides/key": override.pk,
+            "rollouts/key": rollout.pk,
             "scheduled/key": scheduled.pk,
             "release": integration.releases.filter(environment=place).earliest("number").number,
             "digest": approved.content_hash,

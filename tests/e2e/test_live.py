@@ -4,6 +4,7 @@ scripts.
 
 from collections.abc import Callable
 from typing import Any
+from urllib.parse import urlsplit
 
 import pytest
 from playwright.sync_api import Browser, Page, expect
@@ -13,6 +14,7 @@ from registry.management.demo_live import report
 from registry.models import Environment, Integration, Override, Person
 from registry.services.live import releases
 from tests.e2e.conftest import watched
+from tests.fleet import Fleet
 from tests.wording import wording
 
 pytestmark = pytest.mark.browser
@@ -105,3 +107,23 @@ def test_without_scripts_a_release_is_rolled_back(live_server: Any, browser: Bro
         page.get_by_label("Reason").fill("Payments is overloaded")
         page.get_by_role("button", name="Roll back to 1.0").click()
         expect(page.get_by_text(wording("production-serves-1-0-again-as"))).to_be_visible()
+
+
+def test_a_rollout_is_started_and_rolled_back(
+    visit: Callable[..., Page], flaws_of: Callable[..., dict[str, list[str]]]
+) -> None:
+    page, fleet = visit("zoe"), Fleet(Person.objects.get(username="zoe"))
+    release = f"{LIVE}release/?environment=production"
+    found = flaws_of(
+        page, release, "rollout-new", prepare=lambda shown: shown.get_by_label("Gradually").dispatch_event("click")
+    )
+    page.get_by_label("Share of instances").fill("50")
+    page.get_by_role("button", name="Release 1.1").click()
+    page.wait_for_url("**/rollouts/*/")
+    rollout = urlsplit(page.url).path
+    fleet.call()
+    fleet.call(failures=3)
+    found |= flaws_of(page, LIVE, "live-rollout") | flaws_of(page, rollout, "rollout")
+    page.get_by_role("button", name="Roll back").click()
+    expect(page.get_by_role("heading", name="Rolled back")).to_be_visible()
+    assert found == {}

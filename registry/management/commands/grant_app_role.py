@@ -17,6 +17,7 @@ LESS: dict[str, tuple[str, ...]] = {
     "registry_chainhead": ("SELECT",),
     "registry_release": ("SELECT", "INSERT"),
     "registry_override": ("SELECT", "INSERT", "UPDATE"),
+    "registry_rollout": ("SELECT", "INSERT", "UPDATE"),
     "registry_scheduledrelease": ("SELECT", "INSERT", "UPDATE"),
     "registry_review": ("SELECT", "INSERT", "UPDATE"),
     "registry_signoff": ("SELECT", "INSERT", "UPDATE"),

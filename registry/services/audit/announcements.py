@@ -33,6 +33,8 @@ KINDS: dict[str, str] = {
         "release.scheduled",
         "release.schedule_cancelled",
         "release.schedule_refused",
+        "rollout.started",
+        "rollout.replaced",
         "override.begun",
         "override.ended",
         "override.reviewed",

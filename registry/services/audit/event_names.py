@@ -37,6 +37,8 @@ WORDS: dict[str, str] = {
     "release.scheduled": "Release scheduled",
     "release.schedule_cancelled": "Scheduled release cancelled",
     "release.schedule_refused": "Scheduled release failed",
+    "rollout.started": "Rollout started",
+    "rollout.replaced": "Rollout replaced by another release",
     "override.begun": "Override started",
     "override.ended": "Override ended",
     "override.reviewed": "Override reviewed",

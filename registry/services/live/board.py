@@ -9,12 +9,33 @@ from datetime import datetime, timedelta
 from typing import Any
 
 from django.db import connection
-from django.db.models import BooleanField, Case, Count, F, OuterRef, Q, Subquery, Value, When
+from django.db.models import (
+    BooleanField,
+    Case,
+    Count,
+    F,
+    OuterRef,
+    Prefetch,
+    Q,
+    Subquery,
+    Value,
+    When,
+    prefetch_related_objects,
+)
 from django.utils import timezone
 
 from registry.live import uptake
 from registry.live.uptake import Said, Served, State
-from registry.models import Environment, InstanceReport, Integration, Override, Release, ScheduledRelease, TrafficMinute
+from registry.models import (
+    Environment,
+    InstanceReport,
+    Integration,
+    Override,
+    Release,
+    Rollout,
+    ScheduledRelease,
+    TrafficMinute,
+)
 from registry.models.instances import COUNTED, SILENT_AFTER
 
 MINUTES = 60
@@ -54,6 +75,10 @@ class Standing:
     scheduled: ScheduledRelease | None
     source: Release | None
     """The release that can be promoted, if the environment is served by promoting."""
+
+    @property
+    def rollout(self) -> Rollout | None:
+        return self.release.rollout if self.release and self.release.kind == Release.Kind.ROLLOUT else None
 
     @property
     def may_be_promoted(self) -> bool:
@@ -100,11 +125,17 @@ class Traffic:
 
 def served(release: Release | None) -> Served | None:
     """Return a release in the form that instances are compared with."""
-    return Served(release.number, (release.content_hash, release.sha256)) if release else None
+    if release is None:
+        return None
+    rolled_out = [release.rollout.revision.content_hash] if release.kind == Release.Kind.ROLLOUT else []
+    return Served(release.number, (release.content_hash, release.sha256, *rolled_out))
 
 
 def of(releases: Iterable[Release], *, now: datetime | None = None) -> dict[Place, Uptake]:
-    """Count the instances by state for these releases, which must be in force. Uses one query."""
+    """Count the instances by state for these releases, which must be in force. Rollouts add a second query."""
+    releases = list(releases)
+    rollouts = Prefetch("rollout", Rollout.objects.select_related("revision").defer("revision__document"))
+    prefetch_related_objects([each for each in releases if each.kind == Release.Kind.ROLLOUT], rollouts)
     known = {(each.integration_id, each.environment_id): served(each) for each in releases}
     silent_before = (now or timezone.now()) - SILENT_AFTER
     found = InstanceReport.objects.filter(
@@ -152,7 +183,8 @@ def lines(
     held = served(release)
     found = InstanceReport.objects.filter(integration=integration, environment=environment)
     fine = Q(reported_at__gte=now - SILENT_AFTER, release_number=held.number if held else None)
-    in_order = Case(When(fine, then=Value(1)), default=Value(0))
+    has_other_version = ~Q(content_hash__in=["", release.content_hash] if release else [""])
+    in_order = Case(When(fine & has_other_version, then=Value(1)), When(fine, then=Value(2)), default=Value(0))
     rows = list(found.select_related("instance__system").order_by(in_order, "instance__name", "id")[:limit])
     numbers = _numbers(integration, environment, rows)
     return [_line(each, held, numbers, now) for each in rows]

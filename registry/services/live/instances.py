@@ -6,7 +6,7 @@ from datetime import UTC, datetime, timedelta
 from typing import Any, Literal
 
 from django.db import transaction
-from django.db.models import Exists, OuterRef
+from django.db.models import Exists, F, OuterRef, Subquery
 from django.utils import timezone
 
 from registry.models import (
@@ -16,6 +16,7 @@ from registry.models import (
     InstanceReport,
     Integration,
     Release,
+    Rollout,
     System,
     TrafficMinute,
 )
@@ -89,6 +90,7 @@ def report(
     sdk: str,
     started_at: datetime,
     integrations: Mapping[str, Reported],
+    follows_rollouts: bool = False,
     now: datetime | None = None,
 ) -> Instance:
     """Store the report of an instance. Integrations it doesn't mention keep their last report.
@@ -102,20 +104,22 @@ def report(
     sdk = reading.line("sdk", sdk)
     refusals = {slug: _read(reading, slug, each) for slug, each in integrations.items()}
     _require_bounds(reading, integrations)
-    known = _known(integrations, system, environment)
+    known, rollouts = _known(integrations, system, environment)
     for slug in integrations:
         if slug not in known:
             _refuse_foreign(reading, slug)
     reading.done()
-    held, started_before = _held(system, environment, instance, sdk, started_at, now)
+    held, started_before = _held(system, environment, instance, sdk, started_at, now, follows_rollouts=follows_rollouts)
     before = {each.integration_id: each for each in held.reports.filter(integration__in=known.values())}
     _keep(held, known, integrations, refusals, now)
     grown: dict[tuple[int, str], Growth] = {}
-    for slug, each in integrations.items():
+    for slug, each in sorted(integrations.items()):
         earlier = before.get(known[slug])
         base = earlier.counters if earlier and started_before == started_at else None
-        for contract, growth in _grown(base, each.counters, is_fresh=started_at > now - FRESH):
-            grown[known[slug], contract] = growth
+        by_contract = dict(_grown(base, each.counters, is_fresh=started_at > now - FRESH))
+        grown |= {(known[slug], contract): growth for contract, growth in by_contract.items()}
+        if slug in rollouts and earlier and earlier.release_number == each.release:
+            _count_in_rollout(rollouts[slug], each, list(by_contract.values()))
     totals.add(environment, grown, now)
     return held
 
@@ -161,30 +165,54 @@ def _refuse_foreign(reading: Reading, slug: str) -> None:
     )
 
 
-def _known(integrations: Mapping[str, Reported], system: System, environment: Environment) -> dict[str, int]:
-    """Return the integrations that were ever served to the system in this environment. A system that was removed from a
-    record may still use its old settings.
+def _known(
+    integrations: Mapping[str, Reported], system: System, environment: Environment
+) -> tuple[dict[str, int], dict[str, int]]:
+    """Return the integrations that were ever served to the system in this environment, and their running rollouts. A
+    system that was removed from a record may still use its old settings.
     """
     plain = [slug for slug in integrations if "\x00" not in slug][: MAX_INTEGRATIONS + 1]
     party = IndexedParty.objects.filter(revision=OuterRef("revision"), system_slug=system.slug)
     served = Release.objects.filter(Exists(party), integration=OuterRef("pk"), environment=environment)
-    return dict(Integration.objects.filter(Exists(served), slug__in=plain).values_list("slug", "pk"))
+    running = Rollout.objects.running().filter(integration=OuterRef("pk"), environment=environment).values("pk")
+    rows = Integration.objects.filter(Exists(served), slug__in=plain).values_list("slug", "pk", Subquery(running))
+    return {slug: key for slug, key, _ in rows}, {slug: rollout for slug, _, rollout in rows if rollout}
+
+
+def _count_in_rollout(key: int, reported: Reported, growths: list[Growth]) -> None:
+    """Add the calls between two reports of the same release to the version that the instance uses."""
+    rollout = Rollout.objects.running().filter(pk=key)
+    served = rollout.values_list("release__number", "revision__content_hash").first()
+    if served is None or served[0] != reported.release:
+        return
+    group = "new" if reported.content_hash == served[1] else "old"
+    sums = {name: sum(each.counts[index] for each in growths) for index, name in enumerate(COUNTED)}
+    added = {f"{group}_calls": sums["calls"], f"{group}_errors": sums["failures"]}
+    rollout.update(**{column: F(column) + count + sums["rejected"] for column, count in added.items()})
 
 
 def _held(
-    system: System, environment: Environment, name: str, sdk: str, started_at: datetime, now: datetime
+    system: System,
+    environment: Environment,
+    name: str,
+    sdk: str,
+    started_at: datetime,
+    now: datetime,
+    *,
+    follows_rollouts: bool,
 ) -> tuple[Instance, datetime | None]:
     """Return the locked instance, and the start time of its previous report."""
     place = {"system": system, "environment": environment, "name": name}
     found = Instance.objects.select_for_update(no_key=True).filter(**place).first()
     if found is None:
         _require_room(system, environment)
-        fresh = Instance(**place, sdk=sdk, started_at=started_at, seen_at=now)
+        fresh = Instance(**place, sdk=sdk, started_at=started_at, seen_at=now, follows_rollouts=follows_rollouts)
         Instance.objects.bulk_create([fresh], ignore_conflicts=True)
         return Instance.objects.select_for_update(no_key=True).get(**place), None
     started_before = found.started_at
     found.sdk, found.started_at, found.seen_at = sdk, started_at, now
-    found.save(update_fields=("sdk", "started_at", "seen_at"))
+    found.follows_rollouts = follows_rollouts
+    found.save(update_fields=("sdk", "started_at", "seen_at", "follows_rollouts"))
     return found, started_before
 
 

@@ -126,6 +126,7 @@ def issue(
     by: Person,
     at: datetime,
     reason: str = "",
+    rollout: dict[str, Any] | None = None,
 ) -> list[Release]:
     """Create the next release in each environment. The caller locks the integration and records the event."""
     # A fixed order avoids deadlocks between transactions that create releases.
@@ -137,7 +138,17 @@ def issue(
     for environment in in_order:
         override = running.get(environment.pk)
         laid = _laid_over(revision, environment, override, at=at) if override else None
-        made = _issue(revision, environment, override if laid else None, laid, kind=kind, by=by, at=at, reason=reason)
+        made = _issue(
+            revision,
+            environment,
+            override if laid else None,
+            laid,
+            kind=kind,
+            by=by,
+            at=at,
+            reason=reason,
+            rollout=rollout,
+        )
         releases.append(made)
     outbox.put("release.published", *map(_hint, releases))
     return releases
@@ -168,6 +179,7 @@ def _issue(
     by: Person,
     at: datetime,
     reason: str,
+    rollout: dict[str, Any] | None,
 ) -> Release:
     counter = _next(environment)
     record, forced = (laid.record, laid.forced) if laid else (revision.record, {})
@@ -175,6 +187,7 @@ def _issue(
         {
             **compile_settings(record, environment.slug, forced=forced),
             **({"override": override.served} if override else {}),
+            **({"rollout": rollout} if rollout else {}),
             "integration": revision.integration.slug,
             "environment": environment.slug,
             "release": counter.number,

@@ -20,6 +20,7 @@ from registry.models import (
     Release,
     Review,
     Revision,
+    Rollout,
     SignOff,
     Thread,
     Webhook,
@@ -120,6 +121,19 @@ def rolled_back(release: Release, before: Release, *, is_automatic: bool = False
         f"Rolled back: {integration.name} in {environment} to {now}",
         f"{whose} rolled {environment} back from {was} to {now}: {release.reason}",
         reverse("live", args=[integration.slug]),
+    )
+
+
+def rollout_rolled_back(rollout: Rollout) -> None:
+    """Notify the user who started a rollout, and those responsible for the integration."""
+    integration, by = rollout.integration, rollout.ended_by
+    what = f"the rollout of {rollout.revision.version} in {rollout.environment.name}"
+    _tell(
+        (concerned(integration) | {rollout.started_by}) - {by},
+        "release.rolled_back",
+        f"Rolled back: {integration.name}, {what}",
+        f"{by.name if by else 'The registry'} rolled back {what}. {rollout.end_note}".strip(),
+        reverse("rollout", args=[integration.slug, rollout.pk]),
     )
 
 

@@ -1,0 +1,160 @@
+"""A version goes to some instances first, and then to all or back: in the service, the API and the console."""
+
+from datetime import timedelta
+from typing import Any
+
+import pytest
+from django.urls import reverse
+
+from api.live import shapes
+from registry.errors import Conflict
+from registry.live.rollouts import Calls, digest
+from registry.models import Event, IndexedParty, Instance, Integration, Notice, Person, Rollout
+from registry.services.accounts import tokens
+from registry.services.live import board, overrides, rollouts
+from registry.services.live.instances import Refused, Reported
+from tests.api.conftest import with_token
+from tests.console.browsing import browse, text
+from tests.fleet import SLUG, Fleet
+from tests.registry.services.live import test_safeguard
+from tests.registry.services.live.test_overrides import PATCH, approve_next
+
+pytestmark = pytest.mark.long
+
+
+@pytest.fixture
+def fleet(approved: Integration, ann: Person, zoe: Person, sign: Any) -> Fleet:
+    approve_next(approved, ann, sign, lambda policy: policy["timeouts"].update(total_ms=9_000))
+    return Fleet(zoe)
+
+
+def watched(rollout: Rollout, *, is_due: bool = False) -> str:
+    rollouts.watch(at=rollout.due_at if is_due else None)
+    rollout.refresh_from_db()
+    return rollout.state
+
+
+def test_a_healthy_version_reaches_some_instances_and_then_all(fleet: Fleet) -> None:
+    before = fleet.served()
+    rollout = fleet.start(percent=50)
+    served = fleet.served()
+    assert {name for name in served if served[name] != before.get(name)} == {"release", "published_at", "rollout"}
+    assert served["rollout"].keys() == shapes.LiveRollout.model_fields.keys()
+    assert served["rollout"]["contracts"]["payments-api"]["timeouts"]["total_ms"] == 9_000
+    assert board.everywhere(fleet.integration)[-1].uptake.counts == {"on": 4}
+    fleet.call(at=rollout.due_at, failures=1)
+    assert (watched(rollout), rollout.new, rollout.old) == ("running", Calls(200, 2), Calls(200, 0))
+    assert watched(rollout, is_due=True) == "completed"
+    assert (fleet.served()["revision"], "rollout" in fleet.served()) == ("1.1", False)
+    last, first = Event.objects.order_by("-id")[:2]
+    assert (first.kind, first.actor, last.kind, last.actor) == ("rollout.started", fleet.by, "release.published", None)
+
+
+def test_each_kind_of_trouble_rolls_it_back(fleet: Fleet, oncall: Person) -> None:
+    troubles: list[tuple[str, Any]] = [
+        ("30 of 100", lambda: fleet.call(failures=30)),
+        ("50 of 150", lambda: fleet.call(rejected=50)),
+        ("too low", lambda: fleet.report("other", Reported(refused=Refused(fleet.served()["release"], "too low")))),
+        ("IntegrationErrorRate", lambda: test_safeguard.report(oncall, minutes=0)),
+        (fleet.by.name, fleet.by.groups.clear),
+    ]
+    for reason, cause in troubles:
+        rollout = fleet.start()
+        assert watched(rollout) == "running"
+        cause()
+        assert watched(rollout) == "rolled_back" and reason in rollout.end_note
+        assert (fleet.served()["revision"], "rollout" in fleet.served()) == ("1.0", False)
+        fleet.call()
+    assert Notice.objects.filter(kind="release.rolled_back", person=fleet.by).count() == len(troubles)
+
+
+def test_it_is_rolled_back_if_its_instances_fell_silent(fleet: Fleet) -> None:
+    rollout = fleet.start()
+    fleet.call()
+    assert watched(rollout, is_due=True) == "rolled_back"
+
+
+def test_another_release_replaces_it(fleet: Fleet, oncall: Person) -> None:
+    first = fleet.start()
+    with pytest.raises(Conflict, match="is running"):
+        fleet.start()
+    emergency: dict[str, Any] = {"patch": PATCH, "reason": "Slow", "minutes": 5, "by": oncall}
+    override = overrides.begin(fleet.integration, fleet.environment, **emergency)
+    assert "rollout" not in fleet.served()
+    with pytest.raises(Conflict, match="ended"):
+        rollouts.complete(first, by=fleet.by)
+    with pytest.raises(Conflict, match="override"):
+        fleet.start()
+    overrides.end(override, by=oncall)
+    fleet.call()
+    second = fleet.start()
+    overrides.begin(fleet.integration, fleet.environment, **emergency)
+    assert (watched(first), watched(second, is_due=True)) == ("replaced", "replaced")
+
+
+def test_only_instances_that_make_calls_and_support_rollouts_are_chosen(fleet: Fleet) -> None:
+    Instance.objects.update(follows_rollouts=False)
+    fleet.report("idle", Reported(fleet.served()["release"]))
+    with pytest.raises(Conflict, match="two instances"):
+        fleet.start()
+    Instance.objects.filter(name="orders-2").update(follows_rollouts=True)
+    assert fleet.start(percent=50).total_instances == 4
+    assert fleet.served()["rollout"]["instances"] == [digest("orders-2")]
+
+
+def test_a_system_that_the_version_removes_must_not_receive_it(fleet: Fleet) -> None:
+    IndexedParty.objects.filter(revision=fleet.new, system_slug="payment-service").delete()
+    with pytest.raises(Conflict, match="removes a system"):
+        fleet.start()
+
+
+def test_in_the_api(fleet: Fleet, oncall: Person, ann: Person, django_assert_num_queries: Any) -> None:
+    approver, on_call, architect = (
+        with_token(
+            tokens.issue_personal(name="ci", person=each, by=each, expires_at=fleet.started_at + timedelta(days=1))[1]
+        )
+        for each in (fleet.by, oncall, ann)
+    )
+    url, body = reverse("api-rollouts", args=[SLUG]), {"environment": "production", "revision": "1.1"}
+
+    def post(client: Any, path: str, sent: Any) -> Any:
+        return client.post(url + path, sent, content_type="application/json")
+
+    assert post(on_call, "", body).status_code == 403
+    for name, value in (("percent", 51), ("minutes", 1), ("revision", "7.0")):
+        assert post(approver, "", body | {name: value}).json()["errors"][0]["pointer"] == name
+    assert post(approver, "", body | {"revision": "1.0"}).status_code == 409
+    key = post(approver, "", body).json()["id"]
+    with django_assert_num_queries(3):
+        [listed] = approver.get(url).json()["items"]
+    with django_assert_num_queries(2):
+        assert approver.get(f"{url}/{key}").json() == listed
+    assert listed["previous"] == {"revision": "1.0", "instances": 3, "calls": 0, "errors": 0}
+    assert post(on_call, f"/{key}/complete", {}).status_code == 403
+    assert post(architect, f"/{key}/roll-back", {}).status_code == 403
+    with django_assert_num_queries(22):
+        assert post(on_call, f"/{key}/roll-back", {}).json()["state"] == "rolled_back"
+    assert post(approver, f"/{key}/complete", {}).status_code == 409
+    fleet.call()
+    key = fleet.start().pk
+    with django_assert_num_queries(98):
+        assert post(approver, f"/{key}/complete", {}).json()["state"] == "completed"
+
+
+def test_in_the_console(fleet: Fleet, mallory: Person, django_assert_num_queries: Any) -> None:
+    approver, release = browse(fleet.by), f"{reverse('release', args=[SLUG])}?environment=production"
+    form = {"when": "gradually", "percent": "10", "minutes": "5", "tolerance_percent": "0"}
+    assert 'id="minutes-error"' in approver.post(release, form | {"minutes": "soon"}).content.decode()
+    page = approver.post(release, form)["Location"]
+    fleet.call()
+    fleet.call(failures=3)
+    with django_assert_num_queries(9):
+        assert "1.1 new 1 100 3 3.0%" in text(approver.get(page))
+    assert approver.get(f"{reverse('releases-diff', args=[SLUG])}?environment=production&to=4")["Location"] == page
+    assert page in approver.get(reverse("live", args=[SLUG])).content.decode()
+    assert 'name="act"' not in browse(mallory).get(page).content.decode()
+    assert browse(mallory).post(page, {"act": "roll-back"}).status_code == 403
+    assert "3.0%" in text(approver.get(page, headers={"HX-Target": "progress"}))
+    approver.post(page, {"act": "complete"})
+    assert fleet.served()["revision"] == "1.1"
+    assert approver.get(page, headers={"HX-Target": "progress"})["HX-Refresh"] == "true"

@@ -1,0 +1,66 @@
+"""The demo's services in Python, Java and Node.js follow a real registry."""
+
+import os
+import subprocess
+import sys
+import time
+from collections import Counter
+from collections.abc import Iterator
+
+import pytest
+from sdk_contract.provider import Provider
+
+from registry.models import Environment, Person, Revision, Rollout, System
+from registry.services.accounts import tokens
+from registry.services.live import board, releases, rollouts
+from server.places import PROJECT
+from tests.sdk.conftest import HERE, Change
+from tests.sdk.languages import require_java, require_node
+
+pytestmark = pytest.mark.long
+
+
+@pytest.fixture
+def demo(registry_url: str, provider: Provider) -> Iterator[None]:
+    require_java()
+    require_node()
+    system, place = System.objects.get(slug="order-service"), Environment.objects.get(slug=HERE)
+    _, token = tokens.issue_service(
+        name="demo", system=system, environment=place, by=Person.objects.get(username="ada")
+    )
+    command = [sys.executable, "-m", "server.demo_clients", "--url", registry_url, "--provider", provider.url]
+    with subprocess.Popen(command, cwd=PROJECT, env=os.environ | {"REGISTRY_TOKEN": token}) as process:
+        yield
+        process.terminate()
+
+
+def on_the_board(change: Change, expected: dict[Revision, int]) -> list[board.Line]:
+    """Wait until so many instances are up to date with each version."""
+    deadline = time.monotonic() + 300
+    while True:
+        release = change.newest()
+        lines = board.lines(change.integration, release.environment, release)
+        found = Counter(each.report.content_hash for each in lines if each.state == "on")
+        if found == {revision.content_hash: count for revision, count in expected.items()}:
+            return lines
+        assert time.monotonic() < deadline, lines
+        time.sleep(0.2)
+
+
+def test_they_follow_a_change_and_a_rollout_without_a_restart(demo: None, agreed: Change) -> None:
+    old, place, zoe = agreed.newest().revision, agreed.newest().environment, Person.objects.get(username="zoe")
+    instances = [each.report.instance for each in on_the_board(agreed, {old: 3})]
+    assert [each.sdk.split("/")[0].split("-")[-1] for each in instances] == ["python", "java", "node"]
+    assert all(each.follows_rollouts for each in instances)
+    agreed(timeouts={"total_ms": 9_000})
+    new = agreed.newest().revision
+    on_the_board(agreed, {new: 3})
+    releases.publish(old, place, by=zoe)
+    on_the_board(agreed, {old: 3})
+
+    rollouts.start(new, place, rollouts.Plan(percent=10), by=zoe)
+    on_the_board(agreed, {new: 1, old: 2})
+    Rollout.objects.update(new_calls=100, new_errors=90, old_calls=100)
+    lines = on_the_board(agreed, {old: 3})
+    assert Rollout.objects.get().state == "rolled_back", "by the clock of the web process"
+    assert [each.report.instance.started_at for each in lines] == [each.started_at for each in instances]
