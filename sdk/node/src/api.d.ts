@@ -184,6 +184,8 @@ export function withTracing<T>(context: TraceContext, work: () => T): T;
 
 export interface PoolClient {
   query(text: string, values?: unknown[]): Promise<{ rowCount: number | null }>;
+  on(event: "error", listener: () => void): unknown;
+  off(event: "error", listener: () => void): unknown;
   release(destroy?: boolean): void;
 }
 

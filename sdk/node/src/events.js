@@ -51,15 +51,19 @@ export class ProcessedEvents {
   async #inTransaction(work) {
     const client = await this.#pool.connect();
     let isBroken = false;
+    const markBroken = () => (isBroken = true);
+    // Without a listener, a lost connection would end the process.
+    client.on("error", markBroken);
     try {
       await client.query("BEGIN");
       const result = await work(client);
       await client.query("COMMIT");
       return result;
     } catch (error) {
-      await client.query("ROLLBACK").catch(() => (isBroken = true));
+      await client.query("ROLLBACK").catch(markBroken);
       throw error;
     } finally {
+      client.off("error", markBroken);
       client.release(isBroken);
     }
   }

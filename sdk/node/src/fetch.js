@@ -28,7 +28,8 @@ export function liveFetch(integration, gate, options) {
       const call = new Call(contract, gate, request, startedAt + contract.timeouts.totalMs);
       const response = await call.run(options.fetch ?? fetch, token);
       const { action } = response.verdict;
-      if (action && LOGGED_ACTIONS.includes(action)) integration.warn(`${gate.name} returned ${response.status}: ${action}`);
+      if (action && LOGGED_ACTIONS.includes(action))
+        integration.warn(`${gate.name} returned ${response.status}: ${action}`);
       return response;
     } finally {
       gate.recordDuration(performance.now() - startedAt);
@@ -86,7 +87,8 @@ class Call {
     const { counters, breaker } = this.#gate;
     signal?.throwIfAborted();
     let permit;
-    while (typeof (permit = this.#gate.enter(performance.now(), this.#deadline)) === "number") await sleep(permit, signal);
+    while (typeof (permit = this.#gate.enter(performance.now(), this.#deadline)) === "number")
+      await sleep(permit, signal);
     if (permit instanceof Error) return permit;
     if (this.#attempts++) counters.retries++;
     if (stream) this.#outcome.response?.body?.cancel().catch(() => {});

@@ -81,7 +81,8 @@ export class Follower {
     const reason = describe(error).slice(0, 500);
     if (reason !== this.integration.problem) this.integration.warn(`the settings can't be updated: ${reason}`);
     this.integration.problem = reason;
-    if (error instanceof RefusedRelease && error.release) this.integration.setRefusal({ release: error.release, reason });
+    if (error instanceof RefusedRelease && error.release)
+      this.integration.setRefusal({ release: error.release, reason });
     if (error instanceof StatusError && error.isUnauthorized) this.#markReady();
     const waitMs = this.#backoff.next(requestedWaitMs(error));
     if (requestedWaitMs(error)) this.schedule.pause(waitMs);

@@ -137,6 +137,8 @@ export class Integration {
   #find(kind, entries, name) {
     const found = entries.get(name);
     if (found) return found;
-    throw new NoSettingsError(`${this.name} has no ${kind} "${name}"; it has: ${[...entries.keys()].join(", ") || "none"}`);
+    throw new NoSettingsError(
+      `${this.name} has no ${kind} "${name}"; it has: ${[...entries.keys()].join(", ") || "none"}`,
+    );
   }
 }

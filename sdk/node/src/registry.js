@@ -56,7 +56,8 @@ export class Registry {
   /** @param {string} name */
   #follow(name) {
     if (this.#remote.isClosed) throw new Error("the registry is closed");
-    if (typeof name !== "string" || !NAME.test(name)) throw new TypeError(`"${name}" is not the name of an integration`);
+    if (typeof name !== "string" || !NAME.test(name))
+      throw new TypeError(`"${name}" is not the name of an integration`);
     const integration = new Integration(name, this.#options.logger, () => this.#reporter.reportSoon());
     const defaults = this.#defaults.find((each) => each.integration === name);
     if (defaults) integration.apply(defaults);

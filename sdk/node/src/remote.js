@@ -56,15 +56,19 @@ export class Remote {
    * @param {string} integration @param {string | undefined} etag @returns {Promise<SignedRelease | undefined>}
    */
   release(integration, etag) {
-    return this.request(`settings/${integration}`, { headers: etag ? { "if-none-match": etag } : {} }, async (response) => {
-      if (response.status === 304 && etag) return undefined;
-      return {
-        body: await readJsonBytes(response),
-        keyId: response.headers.get("x-settings-key-id") ?? "",
-        signature: response.headers.get("x-settings-signature") ?? "",
-        origin: this.origin,
-      };
-    });
+    return this.request(
+      `settings/${integration}`,
+      { headers: etag ? { "if-none-match": etag } : {} },
+      async (response) => {
+        if (response.status === 304 && etag) return undefined;
+        return {
+          body: await readJsonBytes(response),
+          keyId: response.headers.get("x-settings-key-id") ?? "",
+          signature: response.headers.get("x-settings-signature") ?? "",
+          origin: this.origin,
+        };
+      },
+    );
   }
 
   /** @param {string} id */
@@ -127,7 +131,12 @@ export class Remote {
   /** @param {string} path @param {RequestInit} init @param {string} token */
   #send(path, init, token) {
     const headers = { ...HEADERS, ...init.headers, authorization: `Bearer ${token}` };
-    return fetch(`${this.origin}/api/v1/${path}`, { ...init, headers, redirect: "manual", dispatcher: this.#dispatcher });
+    return fetch(`${this.origin}/api/v1/${path}`, {
+      ...init,
+      headers,
+      redirect: "manual",
+      dispatcher: this.#dispatcher,
+    });
   }
 }
 

@@ -19,7 +19,10 @@ export class Reporter {
   #backoff = new Backoff();
   #acceptsLatency = false;
   #isFailing = false;
-  schedule = new Schedule(() => this.#report(), () => performance.now());
+  schedule = new Schedule(
+    () => this.#report(),
+    () => performance.now(),
+  );
 
   /** @param {Remote} remote @param {ReadonlyMap<string, Follower>} followers @param {string} instance */
   constructor(remote, followers, instance) {

@@ -45,7 +45,8 @@ export function prepare(input, init, contract, options) {
     isRepeatable = Boolean(contract.idempotencyHeader) || method === "PUT" || method === "DELETE";
   }
   const url = resolve(input instanceof Request ? input.url : String(input), options.baseUrl ?? contract.endpoint);
-  if (!url) throw new NoSettingsError(`${contract.name} has no endpoint; add one to the design record, or pass baseUrl`);
+  if (!url)
+    throw new NoSettingsError(`${contract.name} has no endpoint; add one to the design record, or pass baseUrl`);
   const dispatcher = init.dispatcher ?? /** @type {RequestInit["dispatcher"]} */ (options.dispatcher);
   const redirect = init.redirect ?? "manual";
   return { url, init: { signal: null, ...init, method, headers, dispatcher, redirect }, isRepeatable };

@@ -19,7 +19,9 @@ export class Token {
   async value() {
     if (typeof this.#source === "object") {
       // The file may be missing or empty while it is replaced.
-      this.#value = await readFile(this.#source.file, "utf8").then(clean).catch(() => this.#value);
+      this.#value = await readFile(this.#source.file, "utf8")
+        .then(clean)
+        .catch(() => this.#value);
     }
     return this.#value || this.#fetch();
   }

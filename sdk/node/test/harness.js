@@ -6,7 +6,20 @@ import { Agent, ProxyAgent } from "undici";
 import { ProcessedEvents, Registry, VERSION, withTracing } from "../src/index.js";
 
 const DATABASE_URL = process.env.CONTRACT_DATABASE_URL;
-const CAN = ["public_keys", "credentials", "context", "clock", "parallel", "proxy", "tls", "files", "listeners", "problems", "resolved", "rollouts"];
+const CAN = [
+  "public_keys",
+  "credentials",
+  "context",
+  "clock",
+  "parallel",
+  "proxy",
+  "tls",
+  "files",
+  "listeners",
+  "problems",
+  "resolved",
+  "rollouts",
+];
 const ERRORS = {
   CircuitOpenError: "circuit_open",
   LimitReachedError: "limit_reached",

@@ -42,7 +42,10 @@ test("the body of a Request or a stream is sent again in a retry", async (t) => 
   const { call, endpoint, seen } = await setUp(t, (response, count) => response.writeHead(count % 2 ? 500 : 200).end());
   await call(new Request(endpoint, { method: "PUT", body: "one", headers: { "X-Own": "1" } }));
   const response = await call("", { method: "PUT", body: Readable.from([Buffer.from("two")]) });
-  assert.deepEqual(seen.map((each) => each.body), ["one", "one", "two", "two"]);
+  assert.deepEqual(
+    seen.map((each) => each.body),
+    ["one", "one", "two", "two"],
+  );
   assert.equal(seen[1].headers["x-own"], "1");
   assert.equal(response.verdict.attempts, 2);
 });
@@ -75,7 +78,8 @@ test("a streamed body ends with the total time", async (t) => {
 
 test("calls that are refused together share one new token", async (t) => {
   let tokens = 0;
-  const respond = (response, _, { headers }) => response.writeHead(headers.authorization === "Bearer 2" ? 200 : 401).end();
+  const respond = (response, _, { headers }) =>
+    response.writeHead(headers.authorization === "Bearer 2" ? 200 : 401).end();
   const contract = { errors: [{ status: "4xx", action: "refresh_credentials_and_retry_once" }] };
   const { call } = await setUp(t, respond, { contract, credentials: async () => String(++tokens) });
   const responses = await Promise.all([call(""), call(""), call("")]);
