@@ -48,6 +48,11 @@ EXPECTED = {
     ("api-overrides", "GET"):                   (401, 401, 403, 403, 200, 200),
     ("api-overrides", "POST"):                  (401, 401, 403, 403, 403, 403),  # on-call only; see test_releases
     ("api-override-end", "POST"):               (401, 401, 403, 403, 404, 404),
+    ("api-rollouts", "GET"):                    (401, 401, 403, 403, 200, 200),
+    ("api-rollouts", "POST"):                   (401, 401, 403, 403, 403, 403),
+    ("api-rollout", "GET"):                     (401, 401, 403, 403, 404, 404),
+    ("api-rollout-complete", "POST"):           (401, 401, 403, 403, 404, 404),
+    ("api-rollout-roll-back", "POST"):          (401, 401, 403, 403, 404, 404),
     ("api-board", "GET"):                       (401, 401, 403, 403, 200, 200),
     ("api-can-release", "GET"):                 (401, 401, 403, 403, 422, 422),  # names no environment
     ("api-can-retire", "GET"):                  (401, 401, 403, 403, 200, 200),

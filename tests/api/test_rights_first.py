@@ -21,6 +21,7 @@ BROKEN = "{" * 1_000
         ("post", f"{ONE}/releases/roll-back"),
         ("post", f"{ONE}/releases/promote"),
         ("post", f"{ONE}/overrides"),
+        ("post", f"{ONE}/rollouts"),
         ("post", f"{ONE}/scenario-results"),
     ],
 )

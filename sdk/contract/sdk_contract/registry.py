@@ -11,6 +11,7 @@ from collections import deque
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
 from typing import Any
+from urllib.parse import urlsplit
 
 from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 
@@ -200,7 +201,7 @@ class Registry(Serving):
 
     def answer(self, request: Handler) -> None:
         body = request.read_body()
-        path = request.path.partition("?")[0]
+        path = urlsplit(request.path).path
         if path == "/api/v1/keys":
             keys = [{"id": each, "algorithm": "Ed25519", "key": key} for each, key in self.keys.items()]
             request.send(200, json.dumps({"keys": keys}).encode(), {"Content-Type": "application/json"})

@@ -1,7 +1,6 @@
 """A small HTTP server in its own thread, whose handler can misbehave."""
 
 import contextlib
-import re
 import socket
 import ssl
 import struct
@@ -18,7 +17,6 @@ class Handler(BaseHTTPRequestHandler):
     owner: Any
 
     def answer(self) -> None:
-        self.path = re.sub("^http://[^/]+", "", self.path)  # as sent to a proxy
         with contextlib.suppress(ConnectionError, TimeoutError):
             self.owner.answer(self)
 

@@ -137,7 +137,7 @@ def test_in_the_api(fleet: Fleet, oncall: Person, ann: Person, django_assert_num
     assert post(approver, f"/{key}/complete", {}).status_code == 409
     fleet.call()
     key = fleet.start().pk
-    with django_assert_num_queries(98):
+    with django_assert_num_queries(19):
         assert post(approver, f"/{key}/complete", {}).json()["state"] == "completed"
 
 
