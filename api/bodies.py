@@ -63,7 +63,8 @@ def content(request: HttpRequest, max_size: int = MAX_BODY_SIZE) -> bytes:
     except RequestDataTooBig:
         body = b" " * (MAX_BODY_SIZE + 1)
     if len(body) > max_size:
-        raise Refused("too-large", f"The body is larger than {max_size:,} bytes.")
+        fix = "" if max_size == MAX_BODY_SIZE else "Leave out what is not needed."
+        raise Refused("too-large", f"The body is larger than {max_size:,} bytes.", fix=fix)
     return body
 
 

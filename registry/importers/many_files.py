@@ -41,7 +41,7 @@ def read_folder(folder: Folder, format: str | None = None, asked: ImportOptions 
     used = {path for main, _ in results for path in (main.path, *main.used)}
     unused = [_unused(folder, path, kinds, asked) for path in sorted(folder.files) if path not in used]
     choices = tuple(sorted(kinds, key=lambda path: (kinds[path], path))[:MAX_MAIN_FILES])
-    return replace(whole, left_out=(*whole.left_out, *unused), main_files=choices)
+    return replace(_with_notes(whole, unused), main_files=choices)
 
 
 def _kinds(folder: Folder) -> Iterator[tuple[str, int]]:
@@ -140,7 +140,7 @@ def _combined(whole: Imported, other: Imported, path: str) -> Imported:
             document[section] = items
     if obstacle := _obstacle(document):
         note = Note(None, "", "", f"{path} is not imported: {obstacle}. {CHOOSE}", "left", path)
-        return replace(whole, left_out=(*whole.left_out, note))
+        return _with_notes(whole, [note])
     if whole.document["overview"]["type"] != other.document["overview"]["type"]:
         document["overview"] = document["overview"] | {"type": "bidirectional"}
     taken = {each.name for each in whole.descriptions}
@@ -156,6 +156,13 @@ def _combined(whole: Imported, other: Imported, path: str) -> Imported:
         ),
         missing=whole.missing + other.missing,
     )
+
+
+def _with_notes(found: Imported, notes: list[Note]) -> Imported:
+    """Add notes about the folder. The first description keeps them too, for imports without a preview."""
+    left = tuple(each for each in notes if each.kind == "left")
+    first = [replace(each, left_out=each.left_out + left) for each in found.descriptions[:1]]
+    return replace(found, left_out=(*found.left_out, *notes), descriptions=(*first, *found.descriptions[1:]))
 
 
 def _obstacle(document: dict[str, Any]) -> str:
@@ -174,5 +181,7 @@ def _unused(folder: Folder, path: str, kinds: dict[str, int], asked: ImportOptio
     try:
         importer_of(folder.text(path), path, IMPORTERS)
     except InvalidRecord as refused:
-        return Note(1, "", "", f"Not read: {refused.problems[0].message}.", "left", path)
+        return Note(
+            1, "", "", f"Not read: no imported file refers to this file ({refused.problems[0].message}).", "left", path
+        )
     return Note(1, "", "", f"Not read: no imported file refers to this file. {CHOOSE}", "left", path)

@@ -11,8 +11,6 @@ from .folders import MainFile
 __all__ = ["ProtoSource", "joined", "with_imports"]
 
 MAX_DEPTH = 100
-PUBLIC_LIBRARIES = ("google/", "buf/", "validate/", "gogoproto/", "protoc-gen-")
-"""Imports that build tools supply, so that repositories rarely contain them."""
 _TOKENS = re.compile(r"""//[^\n]*|/\*.*?\*/|"(?:[^"\\]|\\.)*"|'(?:[^'\\]|\\.)*'|[{};]|\w+""", re.DOTALL)
 HEADER = ("syntax", "edition", "package", "import", "option")
 
@@ -49,8 +47,6 @@ def _follow(main: MainFile, files: dict[str, ProtoSource], trail: tuple[str, ...
     for each in proto.missing(files[origin].parsed):
         path = main.find(each.name, origin, from_any_parent=True)
         if path is None:
-            if not each.name.startswith(PUBLIC_LIBRARIES):
-                main.missing.append((origin, each.at.line, each.name))
             continue
         if path in trail:
             message = f"line {each.at.line}: import leads in a circle: {' → '.join((*trail, path)[-10:])}"

@@ -16,6 +16,8 @@ __all__ = ["Source", "as_written", "is_json", "read_source", "read_yaml", "witho
 MAX_LINE_DEPTH = 9
 LONG_TEXT, MAX_LINE_DEPTH_IN_LONG_TEXT = 2_000_000, 4
 MAX_REFERENCES_IN_A_ROW = 20
+MAX_DETOURS = 5
+"""How many other references a reference may pass through, as in #/channels/a/messages/b with a in another file."""
 MAX_FLOW_LENGTH = 200_000
 _COMMENT = r"//[^\n]*|/\*.*?(?:\*/|\Z)"
 _IS_JSON = re.compile(rf"(?:\s|{_COMMENT})*+[\[{{]", re.DOTALL)
@@ -61,19 +63,22 @@ class Source:
                 return found
         return None
 
-    def resolve(self, reference: str) -> tuple[Any, Path] | None:
+    def resolve(self, reference: str, detours: int = MAX_DETOURS) -> tuple[Any, Path] | None:
         """Return the target of a local `$ref`, such as #/components/schemas/Pet, and its location."""
         if reference != "#" and not reference.startswith("#/"):
             return None
         here, path, steps = self.value, list[str | int](), reference.split("/")[1:]
         if len(steps) > 2 and steps[0] == OTHER_FILE and (other := self.others.get(_unescaped(steps[1]))):
             here, path, steps = other.value, [*map(_unescaped, steps[:3])], steps[3:]
-        for raw in steps:
+        for index, raw in enumerate(steps):
             step: str | int = _unescaped(raw)
             if isinstance(here, list) and raw.isdecimal() and len(raw) < 6 and int(raw) < len(here):
                 step = int(raw)
             elif not isinstance(here, Mapping) or step not in here:
-                return None
+                through = here.get("$ref") if isinstance(here, Mapping) and detours else None
+                return (
+                    self.resolve("/".join([through, *steps[index:]]), detours - 1) if isinstance(through, str) else None
+                )
             here = here[step]
             path.append(step)
         return here, tuple(path)

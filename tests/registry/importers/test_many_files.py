@@ -57,6 +57,15 @@ def test_a_whole_section_may_be_in_another_file():
     assert any("paths/index.yaml is in another file" in text for _, _, text in left(read(files)))
 
 
+def test_a_reference_may_pass_through_another():
+    send = "{action: send, channel: {$ref: '#/channels/a'}, messages: [{$ref: '#/channels/a/messages/m'}]}"
+    main = f"asyncapi: 3.0.0\nchannels: {{a: {{$ref: a.yaml}}}}\noperations: {{send: {send}}}"
+    found = read(
+        {"bus.yaml": main, "a.yaml": "address: a\nmessages: {m: {$ref: Paid.yaml}}", "Paid.yaml": "payload: {}"}
+    )
+    assert ([each["name"] for each in found.document["events"]], left(found)) == (["Paid"], [])
+
+
 def test_a_missing_file_is_named_with_the_line_that_needs_it():
     found = read(changed("../schemas.yaml", "../gone.yaml"))
     assert found.missing == (("api/paths/payments.yaml", 7, "../gone.yaml"),)
@@ -136,6 +145,7 @@ def test_several_descriptions_are_combined_unless_they_disagree():
     assert [each.format for each in found.descriptions] == ["openapi", "asyncapi"]
     assert found.document["topics"][0]["producer"] == "payments"
     assert "another file describes payments differently" in left(found)[-1][2]
+    assert found.descriptions[0].left_out[-1].file == "old/a.yaml"
     assert "operations" not in read(files, main="old/a.yaml").document["contracts"][0]
 
 
