@@ -67,6 +67,10 @@ class _Reading:
 
     def records(self, values: list[Any]) -> Iterator[dict[str, Any]]:
         """Yield an event for each Avro record. Records with undeclared types are left out and reported."""
+        if len(values) > MAX_LIST_LENGTH:
+            self.ledger.left(
+                (MAX_LIST_LENGTH,), f"A record has at most {MAX_LIST_LENGTH} events: the rest is not read."
+            )
         beside = {full_name(each): each for each in values}
         read = [
             (value, as_json_schema(value, lambda name: beside.get(name) or self.declared(name)))

@@ -11,7 +11,7 @@ from ..record.findings import InvalidRecord
 from ..untrusted import parse_untrusted
 from .base import Imported, Importer, ImportOptions, Path, by_names
 from .files import MAX_FILE_SIZE, refuse
-from .fitting import dict_of, list_of, text_of
+from .fitting import dict_of, line, list_of, text_of
 from .openapi import read_parsed
 from .source import Source, read_source, without_comments
 
@@ -107,7 +107,10 @@ class _Converting:
             "description": _described(request),
             "tags": list(found.folders),
             "servers": [{"url": server}],
-            "parameters": [*_headers(request), *({"name": name, "in": "query"} for name, _ in parse_qsl(query, True))],
+            "parameters": [
+                *_headers(request),
+                *({"name": line(name), "in": "query"} for name, _ in parse_qsl(query, True)),
+            ],
             "security": self.security(found, request),
             "responses": responses,
             **self.body(dict_of(request.get("body")), (*found.path, "request", "body")),

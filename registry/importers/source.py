@@ -156,4 +156,4 @@ def _blanked(text: str) -> str:
 
 
 def _unescaped(step: str) -> str:
-    return unquote(step).replace("~1", "/").replace("~0", "~")
+    return unquote(step.replace("%00", "%2500")).replace("~1", "/").replace("~0", "~")

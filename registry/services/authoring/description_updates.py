@@ -73,7 +73,12 @@ def apply(integration: Integration, found: list[importers.Description], *, by: P
         descriptions.save(draft, each, by=by, conflicts=updated.conflicts)
     path, content = next(iter(changed[0].files.items()))
     source = uploads.Source(path or changed[0].name, uploads.digest(content), changed[0].format)
-    return revisions.save(draft, document, by=by, if_match=draft.etag, source=source)
+    saved = revisions.save(draft, document, by=by, if_match=draft.etag, source=source)
+    if saved.etag == draft.etag:
+        # A page that was opened before must not submit a description that no one has seen.
+        saved.lock_version += 1
+        saved.save(update_fields=("lock_version",))
+    return saved
 
 
 def _options(kept: Description | None, selection: Selection) -> ImportOptions:

@@ -62,6 +62,12 @@ def test_a_change_waits_for_the_review_and_then_becomes_the_next_draft(source, f
         Description.objects.filter(revision=approved).delete()
 
 
+def test_a_change_that_the_record_does_not_show_still_changes_the_etag(source, file_host):
+    before = newest()
+    an_hour_later(file_host, changed("required: false", "required: true"))
+    assert (newest().document, newest().etag == before.etag) == (before.document, False)
+
+
 def test_failures_name_the_file_change_nothing_and_notify_once(source, file_host):
     before = newest().etag, Event.objects.count()
     for path, response, message in (
