@@ -10,6 +10,7 @@ from django.template.loader import render_to_string
 from django.utils.safestring import SafeString
 
 from console import navigation
+from console.icons import icon
 from console.listings import Column
 from console.templatetags.shown import NOT_STATED, ago, choice, level, state_badge
 
@@ -19,7 +20,16 @@ register = template.Library()
 @register.simple_tag
 def integration_cells(row: Any, columns: Iterable[Column]) -> SafeString:
     cells = (CELLS[column.name] for column in columns if column.name in CELLS)
-    return SafeString("\n".join(f"<td {attributes}>{content(row)}</td>" for attributes, content in cells))
+    return SafeString(_name(row) + "\n".join(f"<td {attributes}>{content(row)}</td>" for attributes, content in cells))
+
+
+def _name(row: Any) -> str:
+    slug, name, url = escape(row.slug), escape(row.name), navigation.address("integrations")
+    badge = f' <span class="badge is-bad">{icon("warning")}Overridden</span>' if row.overridden else ""
+    return (
+        f'<td class="choose"><input type="checkbox" name="chosen" value="{slug}" aria-label="Choose {name}"></td>\n'
+        f'<th scope="row"><a class="row-link" href="{url}{slug}/">{name}</a>{badge}</th>\n'
+    )
 
 
 def _parties(row: Any) -> str:

@@ -121,7 +121,8 @@ class IntegrationQuerySet(models.QuerySet["Integration"]):
         return self.annotate(party_systems=ArraySubquery(parties.values(pair=JSONArray("role", "system_slug"))))
 
     def tagged(self, slug: str) -> Self:
-        return self.filter(Exists(rows("Tagging").filter(integration=OuterRef("pk"), tag__slug=slug)))
+        tag = Subquery(rows("Tag").filter(slug=slug).values("pk"))
+        return self.filter(Exists(rows("Tagging").filter(integration=OuterRef("pk"), tag=tag)))
 
     def with_finding(self, code: str) -> Self:
         """Select integrations whose newest version had a finding of this rule at the last check."""

@@ -126,7 +126,9 @@ class ReviewQuerySet(models.QuerySet["Review"]):
         wanted = (self._lacks(Role.CONSUMER_LEAD) & names("consumer")) | (
             self._lacks(Role.PROVIDER_LEAD) & names("provider")
         )
-        found = self.open().filter(wanted).select_related("integration", "submitted_by")
+        # Starting from the team's versions avoids checking every open review.
+        own = IndexedParty.objects.filter(team_slug=slug).values("revision")
+        found = self.open().filter(wanted, revision__in=own).select_related("integration", "submitted_by")
         return found.defer("document", "integration__search_text").order_by("submitted_at", "id")
 
     @staticmethod

@@ -64,7 +64,10 @@ class Revision(models.Model):
             ),
         )
         # The operator class allows prefix searches, whatever the collation of the database is.
-        indexes = (models.Index(fields=("content_hash",), opclasses=("varchar_pattern_ops",), name="revision_by_hash"),)
+        indexes = (
+            models.Index(fields=("created_by",), condition=Q(state="draft"), name="revision_draft_by_creator"),
+            models.Index(fields=("content_hash",), opclasses=("varchar_pattern_ops",), name="revision_by_hash"),
+        )
 
     def __str__(self) -> str:
         return self.version

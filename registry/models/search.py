@@ -6,7 +6,8 @@ Updated in the transaction that saves the content. `manage.py reindex` rebuilds 
 from django.contrib.postgres.indexes import GinIndex
 from django.contrib.postgres.search import SearchVectorField
 from django.db import models
-from django.db.models import Q
+from django.db.models import F, Q
+from django.db.models.lookups import Exact
 
 from .integrations import Integration
 
@@ -25,6 +26,8 @@ KINDS = (
     "topic",
 )
 """Each kind has its own index, so that a word that is common in one kind costs nothing in the others."""
+SAMPLE_STEP = 31
+"""Every 31st entry is also in a small index, which has enough matches for a common word."""
 
 
 class SearchEntry(models.Model):
@@ -49,6 +52,7 @@ class SearchEntry(models.Model):
         )
         indexes = (
             GinIndex(fields=("vector",), name="search_entry_by_words"),
+            GinIndex(fields=("vector",), condition=Q(Exact(F("id") % SAMPLE_STEP, 0)), name="search_sample_by_words"),
             *(GinIndex(fields=("vector",), condition=Q(kind=each), name=f"search_{each}_by_words") for each in KINDS),
         )
 

@@ -16,6 +16,7 @@ from django.db.models.functions import Concat
 
 from registry import permissions, scoping
 from registry.models import Event, Person, Release, Revision, Tag
+from registry.models.search import SAMPLE_STEP
 from registry.record import labels, pointers
 from registry.scoping.statements import restricted_user
 from registry.search import fragments, words
@@ -76,8 +77,13 @@ ORDER BY asked.place, best.is_over NULLS FIRST, best.tier, best.rank DESC, best.
 # PostgreSQL only uses the index of a kind if the statement names the kind. A query without words matches all its rows.
 OF_KIND = """
 SELECT id, integration_id, title, vector FROM registry_searchentry
-WHERE asked.kind = '{kind}' AND kind = '{kind}'
+WHERE asked.kind = '{kind}' AND kind = '{kind}' AND id %% {step} <> 0
     AND vector @@ CASE WHEN querytree(words) IN ('', 'T') THEN '@in={kind}'::tsquery && words ELSE words END
+"""
+# An index collects all matches before it returns the first. If the sample has enough, the others are never collected.
+OF_SAMPLE = """
+SELECT id, integration_id, title, vector FROM registry_searchentry
+WHERE id %% {step} = 0 AND vector @@ (('@in=' || asked.kind)::tsquery && words)
 """
 # An external user sees few entries. Checking each of them is faster than reading everyone's matches from an index.
 VISIBLE = """
@@ -220,7 +226,8 @@ def _entries(question: Question, shown: int) -> list[Group]:
 def _statement(kinds: list[str]) -> str:
     if restricted_user():
         return VISIBLE + ENTRIES.format(of_each_kind=OF_VISIBLE)
-    return ENTRIES.format(of_each_kind="UNION ALL".join(OF_KIND.format(kind=each) for each in kinds))
+    parts = [OF_SAMPLE.format(step=SAMPLE_STEP), *(OF_KIND.format(kind=each, step=SAMPLE_STEP) for each in kinds)]
+    return ENTRIES.format(of_each_kind="UNION ALL".join(parts))
 
 
 def _begun(question: Question) -> Words:

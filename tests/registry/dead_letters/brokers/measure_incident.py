@@ -64,4 +64,5 @@ def test_each_cause_has_its_own_page(kind, server, count, urls, approved, ops, c
     assert (len(causes), sum(each.letters for each in causes)) == (len(CAUSES), count)
     for each in causes:
         assert each.error_class in client.get(reverse("cause", args=[source.pk, each.pk])).text
-    assert len(client.get(reverse("letters", args=[source.pk]), {"q": "ord77x"}).context["page"].rows) == 1
+    found = client.get(reverse("letters", args=[source.pk]), {"q": "deadlock"}).context["page"].rows
+    assert {each.error_class for each in found} == {"SQLException"}

@@ -1,0 +1,29 @@
+"""Builds indexes without blocking saves. An interrupted run can be repeated."""
+
+from typing import Any
+
+from django.db import migrations, models
+
+
+def add_concurrently(model: str, *indexes: models.Index) -> migrations.SeparateDatabaseAndState:
+    def drop(apps: Any, schema_editor: Any) -> None:
+        for each in indexes:
+            schema_editor.remove_index(apps.get_model("registry", model), each, concurrently=True)
+
+    def build(apps: Any, schema_editor: Any) -> None:
+        with schema_editor.connection.cursor() as cursor:
+            cursor.execute("SHOW lock_timeout")
+            before = cursor.fetchone()
+            # Each build waits for older transactions. No request waits for it in turn, so it needn't give way.
+            cursor.execute("SET lock_timeout = 0")
+            try:
+                drop(apps, schema_editor)
+                for each in indexes:
+                    schema_editor.add_index(apps.get_model("registry", model), each, concurrently=True)
+            finally:
+                cursor.execute("SELECT set_config('lock_timeout', %s, false)", before)
+
+    return migrations.SeparateDatabaseAndState(
+        database_operations=[migrations.RunPython(build, drop)],
+        state_operations=[migrations.AddIndex(model, each) for each in indexes],
+    )
