@@ -45,7 +45,8 @@ class TokenAuthentication(BaseAuthentication):
             raise AuthenticationFailed("This token is unknown, expired or revoked.")
         if token.person:
             scoping.admit(token.person)
-            if request.method not in SAFE_METHODS:
+            view = (request.parser_context or {}).get("view")
+            if request.method not in SAFE_METHODS and not getattr(view, "saves_nothing", False):
                 permissions.require_writing_token(token)
                 permissions.require_changer(token.person)
         return token.person or Service(token), token

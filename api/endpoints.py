@@ -19,6 +19,8 @@ class Endpoint(APIView):
 
     permission_classes: list[type[BasePermission]] = [People]
     metadata_class = None
+    saves_nothing = False
+    """Whether read-only tokens may POST to it."""
 
 
 def said(shape: shapes.Shape, *, status: int = 200, headers: dict[str, str] | None = None) -> Response:

@@ -2,6 +2,7 @@
 
 import hashlib
 from collections.abc import Iterable
+from typing import Any
 
 from django.http import HttpResponse
 from drf_spectacular.types import OpenApiTypes
@@ -28,7 +29,7 @@ PARAMETERS = (
 )
 
 
-class ExportedFile(RootModel[str]):
+class ExportedFile(RootModel[Any]):
     """A file in the requested format."""
 
 
@@ -53,7 +54,7 @@ class Export(Endpoint):
         "invalid",
         "conflict",
         parameters=PARAMETERS,
-        media_types=("*/*",),
+        media_types=tuple(dict.fromkeys(each.media_type for each in exporters.EXPORTERS)),
         not_modified=True,
         operation_id="get_export",
     )

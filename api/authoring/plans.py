@@ -100,6 +100,8 @@ class RecordPlan(Shape):
 class Plan(Endpoint):
     """Check files."""
 
+    saves_nothing = True
+
     @described(RecordPlan, *PROBLEMS, request=RecordFiles, operation_id="plan_records")
     def post(self, request: Request) -> Response:
         """Check design records with all rules, and compare them with the registry. Nothing is saved."""

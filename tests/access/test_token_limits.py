@@ -118,3 +118,11 @@ def test_an_auditor_does_not_delegate_even_as_lead(cora, paul):
     cora.groups.add(landscape.group_of("auditors"))
     with pytest.raises(NotAllowed):
         delegations.delegate(to=paul, starts_at=timezone.now(), ends_at=timezone.now() + DAY, reason="Away", by=cora)
+
+
+def test_a_read_only_token_checks_files_but_does_not_apply_them(ann):
+    client, body = bearing(personal(ann, is_read_only=True)[1]), {"files": {"a.yaml": "overview: {project: A}"}}
+    assert [client.post(f"/api/v1/{each}", body, "application/json").status_code for each in ("plan", "apply")] == [
+        200,
+        403,
+    ]

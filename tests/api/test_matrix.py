@@ -69,6 +69,7 @@ EXPECTED = {
     ("api-redrive", "GET"):                     (401, 401, 403, 403, 404, 404),
     ("api-redrive", "POST"):                    (401, 401, 403, 403, 404, 404),
     ("api-badge", "GET"):                       (404, 404, 404, 404, 404, 404),  # needs the key in its URL
+    ("api-export", "GET"):                      (401, 401, 403, 403, 200, 200),
     ("api-pacts", "GET"):                       (401, 401, 403, 403, 200, 200),
     ("api-pact", "GET"):                        (401, 401, 403, 403, 200, 200),
     ("api-synthetic-checks", "GET"):            (401, 401, 403, 403, 200, 200),

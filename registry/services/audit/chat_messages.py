@@ -15,7 +15,7 @@ from registry.services.audit import event_names
 MAX_NOTE_LENGTH = 400
 PAGES = {
     **dict.fromkeys(("revision", "review", "thread"), ("review", "View review")),
-    **dict.fromkeys(("release", "override"), ("live", "View live settings")),
+    **dict.fromkeys(("release", "rollout", "override"), ("live", "View live settings")),
     **dict.fromkeys(("scenario", "check"), ("monitoring", "View monitoring")),
     **dict.fromkeys(("source", "letter", "redrive"), ("integration-dead-letters", "View dead letters")),
 }

@@ -106,7 +106,7 @@ def _claim() -> FollowedSource | None:
 
 def _read(source: FollowedSource, *, by: Person) -> None:
     try:
-        if not by.is_active or not permissions.may_edit(by, source.integration):
+        if not (by.is_active and permissions.may_change(by) and permissions.may_edit(by, source.integration)):
             raise NotAllowed(f"{by.name} can no longer edit this integration.", "Follow the address again yourself.")
         found = _fetch(source)
         with transaction.atomic():

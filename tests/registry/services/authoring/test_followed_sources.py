@@ -9,7 +9,7 @@ from registry.errors import Invalid, NotAllowed
 from registry.models import Description, Event, FollowedSource, Integration, Notice, Revision
 from registry.services.authoring import descriptions, followed_sources, readiness
 from registry.services.authoring.description_updates import Selection
-from tests import states
+from tests import landscape, states
 from tests.registry.importers.samples import ADDRESS, PAYMENTS, changed, zipped
 
 
@@ -121,3 +121,8 @@ def test_a_schema_updates_its_event(integration, file_host, ann):
     [event] = newest().record.events
     assert (event.published_by, event.consumed_by) == ("payment-service", ("order-service",))
     assert "postcode" in event.data_schema and "postcode" in event.example
+
+
+def test_nothing_is_saved_in_the_name_of_someone_who_became_an_auditor(source, file_host, ann):
+    ann.groups.add(landscape.group_of("auditors"))
+    assert "can no longer edit" in an_hour_later(file_host, PAYMENTS).detail
