@@ -1,6 +1,7 @@
 """python -m bench.live.sizes: the processor time for reading releases of several sizes, beside nginx."""
 
 import argparse
+import os
 import statistics
 import sys
 import tempfile
@@ -48,7 +49,8 @@ def report(kilobytes: list[int], rounds: int) -> Iterator[str]:
     yield "## Large live settings"
     yield f"\n`python -m bench.live.sizes`, {datetime.now(UTC):%Y-%m-%d}, on {machine.describe()}."
     yield f"Processor time per request under wrk, beside a static file in nginx; in turns, medians of {rounds} rounds."
-    yield "*Varied* requests differ from each other, so the front has to parse each one.\n"
+    yield "*Varied* requests differ from each other, so the front has to parse each one."
+    yield f"The load was {os.getloadavg()[0]:.1f}.\n"
     yield "| size | answer | front | nginx | ratio |"
     yield "|---|---|---|---|---|"
     for size in kilobytes:

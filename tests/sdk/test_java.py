@@ -1,5 +1,6 @@
 """The SDK for Java passes the contract suite, and works as its page says. Building it runs its own tests."""
 
+import re
 from dataclasses import replace
 from pathlib import Path
 from urllib.parse import urlencode
@@ -14,6 +15,11 @@ from server.demo_clients.runtimes import SMALL_JVM, java_classpath
 from tests.sdk.languages import examples, output, problems, require_java
 
 pytestmark = pytest.mark.long
+OTHER_FACES = {
+    "async": "as often|cut short is|dripping|failed trial|limit that waits|credentials|no connection",
+    "spring": "key of the caller|new endpoint|full limit|total time bounds",
+}
+"""All ways of calling share their decisions, so only the cases about sending and waiting are repeated."""
 APPLICATION = """
 import integrationregistry.*;
 import integrationregistry.spring.RestClients;
@@ -62,13 +68,13 @@ def through(face: str, case: Case) -> Case:
     )
 
 
-def test_it_passes_every_case_with_send_and_the_calls_also_with_send_async_and_rest_client(
-    java: list[str], db: None, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_it_passes_every_case(java: list[str], db: None, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("CONTRACT_JDBC_URL", jdbc_url())
     # Cases that don't depend on the speed of a new JVM come first.
     cases = sorted(CASES, key=lambda each: each.about not in ("events", "rollouts"))
-    cases += [through(face, each) for face in ("async", "spring") for each in CASES if each.about == "calls"]
+    cases += [
+        through(face, each) for face, names in OTHER_FACES.items() for each in CASES if re.search(names, each.name)
+    ]
     assert problems([*java, "integrationregistry.Harness"], cases) == []
 
 

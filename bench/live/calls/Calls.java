@@ -35,8 +35,9 @@ public class Calls {
     String url = arguments[1] + path;
     boolean isInMemory = arguments[3].equals("memory");
     int calls = isInMemory ? 20_000 : 1_000;
-    HttpClient bare = isInMemory ? new InMemory() : HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
-    var wrapped = new OfflineRegistry().change("orders", arguments[0]).integration("orders").http("api").withClient(bare);
+    var bare = isInMemory ? new InMemory() : HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
+    var integration = new OfflineRegistry().change("orders", arguments[0]).integration("orders");
+    var wrapped = integration.http("api").withClient(bare);
     for (int round = 0; round < Integer.parseInt(arguments[4]); round++) {
       System.out.println(microseconds(bare, () -> HttpRequest.newBuilder(URI.create(url)), calls)
           + " " + microseconds(wrapped, () -> wrapped.request(path), calls));

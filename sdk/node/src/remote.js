@@ -160,7 +160,10 @@ async function readJsonBytes(response) {
   return Buffer.concat(chunks);
 }
 
-/** Errors are logged, and those of a token function may contain a secret. @param {() => string | Promise<string>} get */
+/**
+ * Errors are logged, and those of a token function may contain a secret.
+ * @param {() => string | Promise<string>} get
+ */
 function withoutDetails(get) {
   return async () => {
     try {

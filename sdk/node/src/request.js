@@ -61,10 +61,10 @@ function resolve(path, endpoint) {
 
 /** @param {RequestInit["headers"]} headers @returns {Record<string, string>} */
 function lowerCased(headers) {
+  if (headers && Symbol.iterator in headers) return Object.fromEntries(new Headers(headers));
+  // Creating a Headers object is slow, so plain objects are read directly.
   /** @type {Record<string, string>} */
   const result = {};
-  // Creating a Headers object is slow, so plain objects are read directly.
-  const entries = headers && Symbol.iterator in headers ? new Headers(headers) : Object.entries(headers ?? {});
-  for (const [name, value] of entries) result[name.toLowerCase()] = String(value);
+  for (const name in headers) result[name.toLowerCase()] = String(headers[name]);
   return result;
 }

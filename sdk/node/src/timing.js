@@ -8,7 +8,10 @@ export function between(low, high) {
   return low + Math.random() * (high - low);
 }
 
-/** Waits, and rejects with the signal's reason as fetch does. @param {number} ms @param {AbortSignal | null} [signal] */
+/**
+ * Waits, and rejects with the signal's reason as fetch does.
+ * @param {number} ms @param {AbortSignal | null} [signal]
+ */
 export async function sleep(ms, signal) {
   // Timers can fire up to a millisecond early.
   await setTimeout(Math.ceil(ms) + 1, undefined, { signal: signal ?? undefined }).catch(() => signal?.throwIfAborted());

@@ -16,7 +16,10 @@ export function withTracing(context, work) {
   return incoming.run(context, work);
 }
 
-/** Adds the headers that the caller hasn't set. @param {Record<string, string>} headers @param {Settings["tracing"]} settings */
+/**
+ * Adds the headers that the caller hasn't set.
+ * @param {Record<string, string>} headers @param {Settings["tracing"]} settings
+ */
 export function addTracingHeaders(headers, settings) {
   const { requestId, traceparent, tracestate } = incoming.getStore() ?? {};
   if (settings.requestId) headers["x-request-id"] ??= requestId && PRINTABLE.test(requestId) ? requestId : randomUUID();

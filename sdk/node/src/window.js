@@ -23,7 +23,10 @@ export class SlidingWindow {
     return this.#total;
   }
 
-  /** Returns the time until the total is below `max`. @param {number} max @param {number} now @param {number} seconds */
+  /**
+   * Returns the time until the total is below `max`.
+   * @param {number} max @param {number} now @param {number} seconds
+   */
   msUntilBelow(max, now, seconds) {
     let remaining = this.total(now, seconds);
     let index = 0;

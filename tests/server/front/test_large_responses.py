@@ -8,7 +8,11 @@ import pytest
 import uvloop
 
 from registry.live.wire import prepared_document
+from registry.models import Integration, Token
 from server.front.large_responses import FOLDER, MIN_READS, LargeResponses
+from tests.server.front.conftest import Front, Reader, get
+
+pytestmark = pytest.mark.long
 
 
 @pytest.mark.skipif(not os.access(FOLDER, os.W_OK), reason="needs Linux")
@@ -34,3 +38,15 @@ def test_a_slow_reader_gets_every_byte_even_after_the_file_was_replaced() -> Non
 
     with asyncio.Runner(loop_factory=uvloop.new_event_loop) as runner:
         runner.run(asyncio.wait_for(exchange(), 60))
+
+
+def test_the_front_sends_the_same_response_from_a_file(
+    front: Front, approved: Integration, token: tuple[Token, str], monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr("server.front.protocol.MIN_SIZE", 1)
+    release = approved.releases.get(environment__slug="production")
+    front.settled()
+    with front.connect() as connection:
+        connection.sendall(get(f"/api/v1/settings/{approved.slug}", token[1]) * 2 * MIN_READS)
+        reader = Reader(connection)
+        assert {reader.answer()[::2] for _ in range(2 * MIN_READS)} == {(200, bytes(release.body))}

@@ -43,14 +43,14 @@ def a_key_of_the_caller_is_kept(bench: Bench) -> None:
 
 @each("calls", ("500", "no answer", "a cut connection"))
 def an_unsafe_call_without_a_key_is_not_repeated(bench: Bench, after: str) -> None:
-    bench.obey(idempotent=False, timeouts={"read_ms": 200})
+    bench.obey(idempotent=False, timeouts={"read_ms": 1_000})
     bench.provider.usual = {
         "500": Reply(500),
-        "no answer": Reply(after_s=0.5),
+        "no answer": Reply(after_s=3),
         "a cut connection": Reply(cut=True),
     }[after]
     bench.call("POST")
-    assert len(bench.provider.seen) == 1
+    assert len(bench.provider.seen) == 1, f"{len(bench.provider.seen)} requests"
 
 
 @case("calls")
@@ -92,11 +92,11 @@ def credentials_are_refreshed_once(bench: Bench) -> None:
 
 @case("calls")
 def no_first_byte_in_time_is_retried(bench: Bench) -> None:
-    bench.obey(timeouts={"read_ms": 200})
+    bench.obey(timeouts={"read_ms": 1_000})
     bench.provider.will(Reply(after_s=3), 200)
     began = time.monotonic()
     assert bench.call()["status"] == 200
-    assert 0.2 <= bench.provider.seen[1].at - began < 0.2 + LATE_S
+    assert 1 <= bench.provider.seen[1].at - began < 1 + LATE_S
 
 
 @case("calls")

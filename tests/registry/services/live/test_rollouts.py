@@ -9,7 +9,7 @@ from django.urls import reverse
 from api.live import shapes
 from registry.errors import Conflict
 from registry.live.rollouts import Calls, digest
-from registry.models import Event, IndexedParty, Instance, Integration, Notice, Person, Rollout
+from registry.models import Event, IndexedParty, Instance, Integration, Notice, Person, Rollout, System
 from registry.services.accounts import tokens
 from registry.services.live import board, overrides, rollouts
 from registry.services.live.instances import Refused, Reported
@@ -106,6 +106,14 @@ def test_a_system_that_the_version_removes_must_not_receive_it(fleet: Fleet) -> 
     IndexedParty.objects.filter(revision=fleet.new, system_slug="payment-service").delete()
     with pytest.raises(Conflict, match="removes a system"):
         fleet.start()
+
+
+def test_clients_of_other_protocols_only_see_the_previous_version(fleet: Fleet, ada: Person) -> None:
+    fleet.start()
+    system = System.objects.get(slug="order-service")
+    _, token = tokens.issue_service(name="spring", system=system, environment=fleet.environment, by=ada)
+    properties = with_token(token).get(f"/spring/{SLUG}/production").json()["propertySources"][0]["source"]
+    assert [value for name, value in properties.items() if name.endswith(".revision")] == ["1.0"]
 
 
 def test_in_the_api(fleet: Fleet, oncall: Person, ann: Person, django_assert_num_queries: Any) -> None:

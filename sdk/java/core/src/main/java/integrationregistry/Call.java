@@ -128,10 +128,7 @@ final class Call<T> implements AutoCloseable {
       error.initCause(failure);
     }
     leave(true, error instanceof HttpTimeoutException);
-    // After a redirect, the connection that failed may be the second one.
-    boolean wasNotSent = (failure instanceof ConnectException || failure instanceof HttpConnectTimeoutException)
-        && client.followRedirects() == HttpClient.Redirect.NEVER;
-    if (contract.retry().onNetworkErrors() && (isRepeatable || wasNotSent)) {
+    if (contract.retry().onNetworkErrors() && (isRepeatable || wasNotSent(failure))) {
       retryIn(delayMs());
     } else {
       isDone = true;
@@ -170,6 +167,16 @@ final class Call<T> implements AutoCloseable {
       request.setHeader(header, UUID.randomUUID().toString());
     }
     return header != null || method.equals("PUT") || method.equals("DELETE");
+  }
+
+  private boolean wasNotSent(IOException failure) {
+    // After a redirect, the connection that failed may be the second one.
+    if (client.followRedirects() != HttpClient.Redirect.NEVER) {
+      return false;
+    }
+    // The request's own timeout may also be reported as a connect timeout, and can race with sending.
+    boolean isEarly = System.nanoTime() - attemptStartedAt < Math.min(headersNanos, attemptNanos) * 0.9;
+    return failure instanceof ConnectException || (failure instanceof HttpConnectTimeoutException && isEarly);
   }
 
   private boolean isRetryable(int status, ErrorAction action) {
