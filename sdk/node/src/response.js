@@ -35,9 +35,7 @@ class BufferedResponse {
   }
 
   async arrayBuffer() {
-    if (this.#copy || this.#isUsed) return this.#native().arrayBuffer();
-    this.#isUsed = true;
-    return this.#bytes;
+    return this.#take() ?? this.#native().arrayBuffer();
   }
 
   async bytes() {
@@ -45,11 +43,11 @@ class BufferedResponse {
   }
 
   async text() {
-    return decoder.decode(await this.arrayBuffer());
+    return decoder.decode(this.#take() ?? (await this.arrayBuffer()));
   }
 
   async json() {
-    return JSON.parse(await this.text());
+    return JSON.parse(decoder.decode(this.#take() ?? (await this.arrayBuffer())));
   }
 
   blob() {
@@ -63,6 +61,13 @@ class BufferedResponse {
   clone() {
     if (this.bodyUsed) throw new TypeError("the body has already been read");
     return buffered(this.#original, this.#bytes.slice(0));
+  }
+
+  /** Returns the bytes, unless they were read before or passed to a stream. */
+  #take() {
+    if (this.#copy || this.#isUsed) return undefined;
+    this.#isUsed = true;
+    return this.#bytes;
   }
 
   #native() {
