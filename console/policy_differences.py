@@ -24,6 +24,8 @@ def settings(policy: Policy) -> list[Setting]:
     """Return the settings for which at least one environment has its own value."""
     found = []
     for name in LIVE_PARTS:
+        if not any(getattr(each, name).model_fields_set for each in policy.environments):
+            continue
         common: Part = getattr(policy, name)
         for field, info in type(common).model_fields.items():
             own = (getattr(getattr(each, name), field) for each in policy.environments)

@@ -2,6 +2,7 @@
 
 from typing import Any
 
+from django.db.models import Case, F, When
 from django.http import Http404
 from django.shortcuts import get_object_or_404
 
@@ -16,8 +17,15 @@ def find(slug: str) -> Integration:
         .with_tags()
         .with_override()
         .with_served()
+        # Usually both are the same version, whose document is then read only once.
+        .defer("in_force__document")
+        .annotate(older_document=Case(When(in_force=F("current"), then=None), default="in_force__document"))
     )
-    return get_object_or_404(found, slug=slug)
+    integration = get_object_or_404(found, slug=slug)
+    if integration.current and integration.in_force:
+        is_same = integration.in_force_id == integration.current_id
+        integration.in_force.document = integration.current.document if is_same else vars(integration)["older_document"]
+    return integration
 
 
 def revision(integration: Integration, version: str) -> Revision:

@@ -77,7 +77,7 @@ ORDER BY asked.place, best.is_over NULLS FIRST, best.tier, best.rank DESC, best.
 # PostgreSQL only uses the index of a kind if the statement names the kind. A query without words matches all its rows.
 OF_KIND = """
 SELECT id, integration_id, title, vector FROM registry_searchentry
-WHERE asked.kind = '{kind}' AND kind = '{kind}' AND id %% {step} <> 0
+WHERE asked.kind = '{kind}' AND kind = '{kind}' {outside_sample}
     AND vector @@ CASE WHEN querytree(words) IN ('', 'T') THEN '@in={kind}'::tsquery && words ELSE words END
 """
 # An index collects all matches before it returns the first. If the sample has enough, the others are never collected.
@@ -212,7 +212,7 @@ def _entries(question: Question, shown: int) -> list[Group]:
         return []
     asked = {**_asked(question, _begun(question)), "kinds": kinds, "most": MAX_WEIGHED, "shown": shown}
     with connection.cursor() as cursor:
-        cursor.execute(_statement(kinds), asked)
+        cursor.execute(_statement(kinds, question), asked)
         found = cursor.fetchall()
     groups = []
     for (kind, count), rows in groupby(found, key=itemgetter(0, 1)):
@@ -223,10 +223,14 @@ def _entries(question: Question, shown: int) -> list[Group]:
     return [group for _, group in sorted(groups, key=itemgetter(0), reverse=True)]
 
 
-def _statement(kinds: list[str]) -> str:
+def _statement(kinds: list[str], question: Question) -> str:
     if restricted_user():
         return VISIBLE + ENTRIES.format(of_each_kind=OF_VISIBLE)
-    parts = [OF_SAMPLE.format(step=SAMPLE_STEP), *(OF_KIND.format(kind=each, step=SAMPLE_STEP) for each in kinds)]
+    # Several words rarely have enough matches in the sample, so that it would only add to the cost.
+    is_sampled = sum(len(each.words) for each in question.terms) <= 1
+    parts = [OF_SAMPLE.format(step=SAMPLE_STEP)] if is_sampled else []
+    outside_sample = f"AND id %% {SAMPLE_STEP} <> 0" if is_sampled else ""
+    parts += [OF_KIND.format(kind=each, outside_sample=outside_sample) for each in kinds]
     return ENTRIES.format(of_each_kind="UNION ALL".join(parts))
 
 

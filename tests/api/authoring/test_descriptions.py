@@ -34,7 +34,7 @@ def test_a_source_is_followed_read_and_removed(integration, ann, speak, file_hos
     assert client.post(f"{HOME}/sources", given | {"schedule": "manual"}, JSON).json()["id"] == key
     with django_assert_num_queries(3):
         assert "s3cret" not in client.get(f"{HOME}/sources").text
-    with django_assert_num_queries(21):
+    with django_assert_num_queries(22):
         assert client.post(f"{HOME}/sources/{key}/read").json()["outcome"] == "unchanged"
     with django_assert_num_queries(10):
         client.delete(f"{HOME}/sources/{key}")
@@ -55,7 +55,7 @@ def test_a_landscape_is_saved_on_request_and_only_as_a_whole(ann, speak, django_
 
 def test_an_outdated_plan_is_refused_and_nothing_is_half_applied(catalog, ann, speak, django_assert_num_queries):
     client, files = speak(ann), {"files": {"a.json": json.dumps(landscape.document())}}
-    with django_assert_num_queries(9):
+    with django_assert_num_queries(8):
         assert client.post("/api/v1/plan", files, JSON).json()["items"][0]["state"] == "new"
     with django_assert_num_queries(14):
         assert client.post("/api/v1/apply", {**files, "states": {"a.json": "0.1"}}, JSON).status_code == 409

@@ -112,7 +112,7 @@ def test_a_redrive_is_offered_only_where_one_can_be_had(source: DeadLetterSource
     ledger.move(parked, State.PARKED)
     client, address = browse(oncall), reverse("source", args=[source.pk])
     listed = reverse("letters", args=[source.pk])
-    assert "ValueError No open messages. 0 1" in text(client.get(address))
+    assert "ValueError No open messages. Change state… of all messages of ValueError 0 1" in text(client.get(address))
     assert "Redrive… messages" not in text(client.get(address))
     letters.letter(source, error_class="ValueError")
     assert "Redrive… messages of ValueError" in text(client.get(address))
