@@ -1,7 +1,8 @@
 /** Reuses AbortControllers, whose signals are slow to create in Node.js 20. */
+import { getEventListeners } from "node:events";
 
-// fetch leaves a listener on the signal, and Node.js warns about more than ten.
-const MAX_USES = 8;
+// A signal remembers each AbortSignal.any that it was part of.
+const MAX_USES = 256;
 const MAX_IDLE = 64;
 
 /** @typedef {{ controller: AbortController, uses: number }} Loan */
@@ -14,7 +15,12 @@ export function borrowController() {
   return idle.pop() ?? { controller: new AbortController(), uses: 0 };
 }
 
-/** Only for a request whose body was read completely, because a later abort reaches it too. @param {Loan} loan */
+/** Only for a request whose body was read completely, because it can't be aborted afterwards. @param {Loan} loan */
 export function returnController(loan) {
-  if (++loan.uses < MAX_USES && !loan.controller.signal.aborted && idle.length < MAX_IDLE) idle.push(loan);
+  const { signal } = loan.controller;
+  if (++loan.uses >= MAX_USES || signal.aborted || idle.length >= MAX_IDLE) return;
+  // fetch leaves its listener on the signal until the request is garbage collected.
+  for (const listener of getEventListeners(signal, "abort"))
+    signal.removeEventListener("abort", /** @type {() => void} */ (listener));
+  idle.push(loan);
 }

@@ -1,6 +1,7 @@
 /** The fetch that follows a contract's settings. */
 /** @import * as api from "./api.js" */
 /** @import { Outcome } from "./attempt.js" */
+/** @import { Period } from "./breaker.js" */
 /** @import { Gate } from "./gate.js" */
 /** @import { Integration } from "./integration.js" */
 /** @import { PreparedRequest } from "./request.js" */
@@ -59,13 +60,28 @@ class Call {
 
   /** @param {typeof fetch} send @param {Token | undefined} token */
   async run(send, token) {
+    const { headers, signal, stream } = this.#request.init;
     let bearer = token && (await token.value());
     let wasRefreshed = false;
     let retries = 0;
     for (;;) {
-      if (bearer) this.#request.init.headers.authorization = `Bearer ${bearer}`;
-      const rejection = await this.#attempt(send);
-      if (rejection) return this.#reject(rejection);
+      signal?.throwIfAborted();
+      const now = performance.now();
+      const permit = this.#gate.enter(now, this.#deadline);
+      if (typeof permit === "number") {
+        await sleep(permit, signal);
+        continue;
+      }
+      if (permit instanceof Error) return this.#reject(permit);
+      if (bearer) headers.authorization = `Bearer ${bearer}`;
+      if (this.#attempts++) this.#gate.counters.retries++;
+      if (stream) this.#outcome.response?.body?.cancel().catch(() => {});
+      try {
+        this.#record(permit, await attempt(send, this.#request, this.#contract, this.#deadline - now));
+      } catch (error) {
+        this.#gate.breaker.record(permit, undefined, performance.now());
+        throw error;
+      }
       if (token && bearer && !wasRefreshed && this.#row?.action === REFRESH_ACTION) {
         bearer = await token.renew(bearer);
         wasRefreshed = true;
@@ -77,32 +93,19 @@ class Call {
       if (retries >= this.#contract.retry.maxRetries) return this.#finish("retries");
       const waitMs = delayMs(this.#contract, outcome, retries++);
       if (performance.now() + waitMs >= this.#deadline) return this.#finish("time");
-      await sleep(waitMs, this.#request.init.signal);
+      await sleep(waitMs, signal);
     }
   }
 
-  /** Makes one attempt, or returns why the gate rejects it. @param {typeof fetch} send */
-  async #attempt(send) {
-    const { signal, stream } = this.#request.init;
+  /** @param {Period} permit @param {Outcome} outcome */
+  #record(permit, outcome) {
     const { counters, breaker } = this.#gate;
-    signal?.throwIfAborted();
-    let permit;
-    while (typeof (permit = this.#gate.enter(performance.now(), this.#deadline)) === "number")
-      await sleep(permit, signal);
-    if (permit instanceof Error) return permit;
-    if (this.#attempts++) counters.retries++;
-    if (stream) this.#outcome.response?.body?.cancel().catch(() => {});
-    let failed;
-    try {
-      this.#outcome = await attempt(send, this.#request, this.#contract, this.#deadline - performance.now());
-      this.#row = errorRow(this.#contract, this.#outcome);
-      failed = isFailure(this.#outcome, this.#row);
-    } finally {
-      breaker.record(permit, failed, performance.now());
-    }
+    this.#outcome = outcome;
+    this.#row = errorRow(this.#contract, outcome);
+    const failed = isFailure(outcome, this.#row);
+    breaker.record(permit, failed, performance.now());
     if (failed) counters.failures++;
-    if (this.#outcome.error instanceof TimeoutError) counters.timeouts++;
-    return undefined;
+    if (outcome.error instanceof TimeoutError) counters.timeouts++;
   }
 
   /** @param {Error} rejection */
@@ -114,8 +117,9 @@ class Call {
 
   /** @param {api.Verdict["stoppedBy"]} stoppedBy */
   #finish(stoppedBy) {
-    if (!this.#outcome.response) throw this.#outcome.error;
-    const verdict = { attempts: this.#attempts, action: this.#row?.action, code: this.#row?.code, stoppedBy };
-    return Object.assign(this.#outcome.response, { verdict });
+    const response = /** @type {Response & { verdict: api.Verdict } | undefined} */ (this.#outcome.response);
+    if (!response) throw this.#outcome.error;
+    response.verdict = { attempts: this.#attempts, action: this.#row?.action, code: this.#row?.code, stoppedBy };
+    return response;
   }
 }

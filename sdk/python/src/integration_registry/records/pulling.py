@@ -47,7 +47,7 @@ def _all(api: Api, revision: str) -> Iterator[dict[str, Any]]:
 
 
 def _has_newest(api: Api, path: Path) -> bool:
-    """A file with the same content keeps its comments and layout. Tokens that can only read can't ask for this."""
+    """A file with the same content keeps its comments and layout."""
     if not path.exists():
         return False
     try:
