@@ -57,7 +57,7 @@ def program(name: str) -> str:
 
 def _answer(package: str, script: str, asked: dict[str, Any]) -> dict[str, Any]:
     done = subprocess.run(
-        [_node(package), script],
+        [_node(package), "--expose-gc", script],
         cwd=HERE,
         input=json.dumps(asked),
         capture_output=True,

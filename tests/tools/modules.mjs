@@ -1,6 +1,9 @@
 // Calls providers through a generated module. Reads {dialect, text, calls} and prints the status of each call, or 0.
 import { readFileSync } from "node:fs";
 
+// A timeout signal that nothing holds on to never fires after a garbage collection.
+setInterval(gc, 500).unref();
+
 const { dialect, text, calls } = JSON.parse(readFileSync(0, "utf8"));
 const source = text.replace(/from "(.+)"/g, (_, name) => `from "${import.meta.resolve(name)}"`);
 const generated = dialect === "p-retry" ? JSON.parse(text) : await import(`data:text/javascript,${encodeURIComponent(source)}`);

@@ -1,7 +1,7 @@
 /** Turns the arguments of fetch into a request that can be sent several times. */
 /** @import { CallOptions, Contract, HttpOptions } from "./api.js" */
 import { randomUUID } from "node:crypto";
-import { NoSettingsError } from "./errors.js";
+import { NoSettingsError, TimeoutError } from "./errors.js";
 
 const SAFE_METHODS = ["GET", "HEAD", "OPTIONS"];
 
@@ -27,9 +27,16 @@ export async function withBufferedBody(input, init, timeoutMs) {
   const signal = init.signal ?? (input instanceof Request ? input.signal : undefined);
   const stream = (request ?? new Response(init.body)).body;
   if (!stream) return { ...init, method, headers, signal };
-  const limit = AbortSignal.any([AbortSignal.timeout(timeoutMs), ...(signal ? [signal] : [])]);
-  const body = await new Response(stream.pipeThrough(new TransformStream(), { signal: limit })).arrayBuffer();
-  return { ...init, method, headers, signal, body };
+  // Within AbortSignal.any, an AbortSignal.timeout can be garbage collected before it fires.
+  const timeout = new AbortController();
+  const timer = setTimeout(() => timeout.abort(new TimeoutError("the request's body didn't end in time")), timeoutMs);
+  const limit = signal ? AbortSignal.any([timeout.signal, signal]) : timeout.signal;
+  try {
+    const body = await new Response(stream.pipeThrough(new TransformStream(), { signal: limit })).arrayBuffer();
+    return { ...init, method, headers, signal, body };
+  } finally {
+    clearTimeout(timer);
+  }
 }
 
 /**

@@ -76,6 +76,30 @@ test("a streamed body ends with the total time", async (t) => {
   await assert.rejects(reader.read(), { name: "TimeoutError" });
 });
 
+for (const [name, init] of Object.entries({
+  "a request body": { method: "PUT", body: new ReadableStream() },
+  "a response body": {},
+  "a streamed response body": { stream: true, signal: new AbortController().signal },
+})) {
+  test(`${name} that never ends times out after a garbage collection too`, { timeout: 20_000 }, async (t) => {
+    const { call } = await setUp(t, (response) => response.write("x"), { contract: { timeouts: { total_ms: 300 } } });
+    const collecting = setInterval(gc, 100);
+    t.after(() => clearInterval(collecting));
+    await assert.rejects(async () => (await call("", init)).text(), { name: "TimeoutError" });
+  });
+}
+
+test("many calls leave no listeners on the signal that they share", async (t) => {
+  let most = 0;
+  const counting = (url, init) => {
+    most = Math.max(most, getEventListeners(init.signal, "abort").length);
+    return fetch(url, init);
+  };
+  const { call } = await setUp(t, (response) => response.end("x"), { fetch: counting });
+  for (let count = 0; count < 12; count++) await call("");
+  assert.equal(most, 0);
+});
+
 test("calls that are refused together share one new token", async (t) => {
   let tokens = 0;
   const respond = (response, _, { headers }) =>
