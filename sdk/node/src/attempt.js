@@ -35,9 +35,12 @@ export async function attempt(send, { url, init }, contract, remainingMs) {
     hasHeaders = true;
     const { status } = response;
     if (init.stream || !response.body) return { status, response };
-    const bytes = await response.arrayBuffer();
+    // arrayBuffer() would copy the body twice.
+    const reader = response.body.getReader();
+    const chunks = [];
+    for (let read = await reader.read(); !read.done; read = await reader.read()) chunks.push(read.value);
     returnController(loan);
-    return { status, response: buffered(response, bytes) };
+    return { status, response: buffered(response, chunks.length === 1 ? chunks[0] : Buffer.concat(chunks)) };
   } catch (error) {
     init.signal?.throwIfAborted();
     if (signal.aborted) return { status: 0, error: signal.reason };

@@ -8,7 +8,7 @@ class BufferedResponse {
   /** @type {Response | undefined} */
   #copy;
 
-  /** @param {Response} original @param {ArrayBuffer} bytes */
+  /** @param {Response} original @param {Uint8Array} bytes */
   constructor(original, bytes) {
     this.#original = original;
     this.#bytes = bytes;
@@ -35,7 +35,8 @@ class BufferedResponse {
   }
 
   async arrayBuffer() {
-    return this.#take() ?? this.#native().arrayBuffer();
+    const bytes = this.#take();
+    return bytes ? new Uint8Array(bytes).buffer : this.#native().arrayBuffer();
   }
 
   async bytes() {
@@ -60,7 +61,7 @@ class BufferedResponse {
 
   clone() {
     if (this.bodyUsed) throw new TypeError("the body has already been read");
-    return buffered(this.#original, this.#bytes.slice(0));
+    return buffered(this.#original, this.#bytes);
   }
 
   /** Returns the bytes, unless they were read before or passed to a stream. */
@@ -76,7 +77,7 @@ class BufferedResponse {
   }
 }
 
-/** @param {Response} response @param {ArrayBuffer} bytes @returns {Response} */
+/** @param {Response} response @param {Uint8Array} bytes @returns {Response} */
 export function buffered(response, bytes) {
   return /** @type {Response & BufferedResponse} */ (new BufferedResponse(response, bytes));
 }

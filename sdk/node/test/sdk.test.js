@@ -1,5 +1,6 @@
 /** What is particular to fetch. The behaviour that all SDKs share is tested by sdk/contract. */
 import assert from "node:assert/strict";
+import { randomBytes } from "node:crypto";
 import { getEventListeners, once } from "node:events";
 import { readFileSync } from "node:fs";
 import { createServer } from "node:http";
@@ -37,6 +38,17 @@ test("a response can be read in every way, once", async (t) => {
   assert.ok(response.bodyUsed);
   await assert.rejects(response.text(), TypeError);
 });
+
+for (const size of [0, 3, 300_000]) {
+  test(`a body of ${size} bytes arrives whole, and each clone gets its own copy`, async (t) => {
+    const sent = randomBytes(size);
+    const { call } = await setUp(t, (response) => response.end(sent));
+    const response = await call("");
+    (await response.clone().bytes()).fill(0);
+    for await (const chunk of response.clone().body) chunk.fill(0);
+    assert.ok(sent.equals(Buffer.from(await response.arrayBuffer())));
+  });
+}
 
 test("the body of a Request or a stream is sent again in a retry", async (t) => {
   const { call, endpoint, seen } = await setUp(t, (response, count) => response.writeHead(count % 2 ? 500 : 200).end());
