@@ -311,7 +311,7 @@ def test_the_rate_is_kept(source: DeadLetterSource, stream: Stream, begun: Begin
     for _ in range(5):
         made.letter(source)
     job = begun(rate_per_minute=2)
-    sending.advance(job.pk, seconds=0.5)
+    assert sending.advance(job.pk, seconds=10) == 1
     RedriveJob.objects.update(wave=2, state="running")
     assert sending.advance(job.pk, seconds=0.5) == 0, "half a minute is not over"
     RedriveJob.objects.update(next_send_at=timezone.now() - timedelta(minutes=9), rate_per_minute=60)
