@@ -1,11 +1,11 @@
 """Syntax highlighting for JSON, Protocol Buffers and GraphQL: keys, strings, numbers, keywords and comments."""
 
-import json
 import re
+from contextlib import suppress
 from html import escape
 
-from django.utils.html import conditional_escape
-from django.utils.safestring import SafeString, mark_safe
+from django.utils.safestring import SafeString
+from pydantic_core import from_json, to_json
 
 MAX_COLOURED_LENGTH = 40_000
 _TOKENS = re.compile(
@@ -17,21 +17,30 @@ _TOKENS = re.compile(
     r"""|(?P<n>(?<![\w.])-?\d+(?:\.\d+)?(?:[eE][+-]?\d+)?\b))""",
     re.DOTALL,
 )
+_JSON_STRING = re.compile(r'("[^"\\]*+(?:\\.[^"\\]*+)*+")')
+_JSON_NUMBER = re.compile(r"[-0-9][-+.e0-9]*")
 
 
-def coloured(text: str, language: str) -> SafeString:
+def coloured(text: str, language: str, max_length: int = MAX_COLOURED_LENGTH) -> SafeString:
     """Return `text` escaped, with its tokens in <span> elements. Valid JSON is formatted first."""
+    mark = _marked
     if language == "json":
-        text = _laid_out(text)
-    if len(text) > MAX_COLOURED_LENGTH:
-        return conditional_escape(text)
+        with suppress(ValueError):
+            text, mark = to_json(from_json(text.encode(), allow_inf_nan=False), indent=2).decode(), _marked_json
     # Without quotes, escaping adds nothing that looks like a token. The result is for an element, not an attribute.
-    marked = _TOKENS.sub(lambda found: f'<span class="{found.lastgroup}">{found[0]}</span>', escape(text, quote=False))
-    return mark_safe(marked)  # noqa: S308 - the text was escaped
+    escaped = escape(text, quote=False)
+    return SafeString(mark(escaped) if len(text) <= max_length else escaped)
 
 
-def _laid_out(text: str) -> str:
-    try:
-        return json.dumps(json.loads(text), indent=2, ensure_ascii=False)
-    except (ValueError, RecursionError):
-        return text
+def _marked(text: str) -> str:
+    return _TOKENS.sub(lambda found: f'<span class="{found.lastgroup}">{found[0]}</span>', text)
+
+
+def _marked_json(text: str) -> str:
+    """Do the same for formatted JSON without a call per token: take the strings out, mark the rest, put them back."""
+    parts = _JSON_STRING.split(text)
+    outline = _JSON_NUMBER.sub(r'<span class="n">\g<0></span>', "$".join(parts[::2]))
+    for word in ("true", "false", "null"):
+        outline = outline.replace(word, f'<span class="w">{word}</span>')
+    outline = outline.replace("$:", '<span class="k">%s</span>:').replace("$", '<span class="s">%s</span>')
+    return outline % tuple(parts[1::2])

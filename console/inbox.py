@@ -18,17 +18,16 @@ from console.templatetags.editing import plain
 from registry import permissions
 from registry.dead_letters import undecided
 from registry.models import Comment, Integration, Override, Person, RedriveJob, Review, Thread, Visit
-from registry.models.threads import involvement
+from registry.models import inbox as queries
 
 MAX_SHOWN = 20
 MAX_RECENT = 5
 MAX_BURNING = 5
-OF_REVIEW = ("version", "due_at", "submitted_at", "integration__name", "integration__slug")
+OF_REVIEW = ("version", "due_at", "integration__name", "integration__slug")
 SIZE = ("change_note", "changed_fields", "is_breaking", "revision__based_on")
 OF_REVISION = ("revision__major", "revision__minor", "revision__integration__name", "revision__integration__slug")
 OF_VISIT = ("at", *OF_REVISION, "review__version", "review__state")
 OF_OVERRIDE = ("integration__name", "integration__slug", "environment__name")
-OF_APPROVED = ("integration__name", "integration__slug", "revision__major", "revision__minor")
 NOW, LATE, DUE, TALK, NEWS = range(5)
 """Levels of urgency, the most urgent first."""
 
@@ -72,19 +71,17 @@ class Task:
 def inbox(request: HttpRequest) -> HttpResponse:
     by = signed_in(request)
     held = permissions.held(by)
-    drafts = _first(
-        Integration.objects.drafts_of(by), "name", "slug", "purpose", "updated_at", "current__major", "current__minor"
-    )
-    has_threads, has_visits = involvement(by)
+    drafts = _cut(queries.drafts(by, limit=MAX_SHOWN + 1))
+    present = queries.present(by)
     waiting = {
-        "to_sign": _first(Review.objects.waiting_for(by), *OF_REVIEW, *SIZE),
+        "to_sign": _cut(Review.objects.waiting_for(by).values_list(*OF_REVIEW, *SIZE, named=True)[: MAX_SHOWN + 1]),
         "to_second": _redrives_to_approve(by, held),
-        "to_answer": _first(Thread.objects.waiting_for(by), "path", *OF_REVISION) if has_threads else NOTHING,
+        "to_answer": _first(Thread.objects.waiting_for(by), "path", *OF_REVISION) if present.threads else NOTHING,
         "changed": _first(Visit.objects.changed(by), *OF_VISIT, *_name_of("review__ended_by"))
-        if has_visits
+        if present.visits
         else NOTHING,
     }
-    burning = undecided.longest(by, limit=MAX_BURNING)
+    burning = undecided.longest(by, limit=MAX_BURNING) if present.dead_letters else []
     tasks = [
         *_dead_letters(burning, held),
         *_signatures(waiting["to_sign"].rows),
@@ -98,19 +95,23 @@ def inbox(request: HttpRequest) -> HttpResponse:
     context = waiting | {
         "tasks": sorted(tasks, key=lambda task: (task.urgency, task.moment)),
         "is_cut": any(each.count.endswith("+") for each in waiting.values()),
-        "submitted": _submitted(by),
+        "submitted": _cut(queries.submitted(by, limit=MAX_SHOWN + 1)),
         "drafts": drafts,
-        "recent": _lean(Review.objects.approved_lately(), *OF_APPROVED)[:MAX_RECENT],
-        "running": _lean(Override.objects.running(), "expires_at", *OF_OVERRIDE).order_by("expires_at")[:MAX_RECENT],
+        "recent": queries.recently_approved(limit=MAX_RECENT),
+        "running": queries.active_overrides(limit=MAX_RECENT),
         "burning": burning,
         "may_edit": "write_record" in held,
-        "is_empty": not Integration.objects.exists(),
+        "is_empty": not present.integrations,
     }
     return render(request, "console/inbox.html", context)
 
 
 def _first(found: QuerySet[Any], *fields: str) -> Waiting:
-    rows = tuple((_lean(found, *fields) if fields else found)[: MAX_SHOWN + 1])
+    return _cut(_lean(found, *fields)[: MAX_SHOWN + 1])
+
+
+def _cut(found: Iterable[Any]) -> Waiting:
+    rows = tuple(found)
     return Waiting(rows[:MAX_SHOWN], f"{MAX_SHOWN}+" if len(rows) > MAX_SHOWN else str(len(rows)))
 
 
@@ -135,27 +136,22 @@ def _redrives_to_approve(by: Person, held: frozenset[str]) -> Waiting:
     )
 
 
-def _submitted(by: Person) -> Waiting:
-    found = Review.objects.open().filter(submitted_by=by).with_signed()
-    return _first(found.order_by("submitted_at", "id"), *OF_REVIEW, "requirement")
-
-
 def _signatures(reviews: Iterable[Any]) -> Iterator[Task]:
     now = timezone.now()
     for each in reviews:
         size = "First version"
-        if each.revision.based_on_id and each.changed_fields is not None:
+        if each.revision__based_on and each.changed_fields is not None:
             size = f"{counted(each.changed_fields, 'field')} changed"
-        breaking = ", breaking" if each.is_breaking and each.revision.based_on_id else ""
+        breaking = ", breaking" if each.is_breaking and each.revision__based_on else ""
         yield Task(
             LATE if each.due_at < now else DUE,
             each.due_at,
             "due",
             "edit",
-            each.integration.name,
+            each.integration__name,
             each.version,
             ". ".join(filter(None, (f"{size}{breaking}", each.change_note))),
-            reverse("review", args=[each.integration.slug]),
+            reverse("review", args=[each.integration__slug]),
             "Sign",
         )
 
@@ -236,7 +232,7 @@ def _returned(integrations: Iterable[Any]) -> Iterator[Task]:
                 "saved",
                 "edit",
                 each.name,
-                each.current.version,
+                each.version,
                 "Changes were requested.",
                 reverse("review", args=[each.slug]),
                 "Revise",

@@ -11,10 +11,12 @@ from django.urls import reverse
 from console import listings
 from console.listings import Listing, ListQuery
 from console.people import signed_in
+from registry.models import choices
 
 MAX_CHOICES = 200
 """With more choices than this, a filter is a text field instead of a menu."""
 Choice = tuple[str, str]
+Menus = Sequence[tuple[str, str, Callable[[], Sequence[Choice] | None]]]
 
 
 @dataclass(frozen=True, slots=True)
@@ -32,7 +34,7 @@ def answer(
     listing: Listing,
     *,
     found: Callable[[ListQuery], dict[str, Any]],
-    menus: Sequence[tuple[str, str, Callable[[], Sequence[Choice] | None]]] = (),
+    menus: Menus = (),
     whole: Callable[[], dict[str, Any]] = dict,
 ) -> HttpResponse:
     """Render a list. `found` reads the rows, and `whole` returns the context that only the whole page needs.
@@ -49,17 +51,19 @@ def answer(
     context = listings.head(asked, by) | {"asked": asked, "is_part": is_part, "part": part} | found(asked)
     if is_part:
         return render(request, "console/lists/found.html", context)
-    read = [Menu(name, label, choices(), asked.filters[name]) for name, label, choices in menus]
+    read = [Menu(name, label, offered(), asked.filters[name]) for name, label, offered in menus]
     # Menus without choices are hidden.
     shown = [menu for menu in read if menu.choices is None or menu.choices or menu.chosen]
     context |= {"menus": shown, "kept": _kept(asked, {menu.name for menu in shown})} | whole()
     return render(request, "console/lists/list.html", context)
 
 
-def named(rows: Any) -> Sequence[Choice] | None:
-    """Return slugs and names for a menu, or None if there are too many."""
-    # Limit first, so that a large table isn't sorted for nothing.
-    found = list(rows.filter(pk__in=rows.order_by().values("pk")[: MAX_CHOICES + 1]).values_list("slug", "name"))
+def named(kind: str) -> Sequence[Choice] | None:
+    """Return the slugs and names of "teams" or "systems" for a menu, or None if there are too many."""
+    return all_or_none(choices.read(kind, limit=MAX_CHOICES + 1)[kind])
+
+
+def all_or_none(found: Sequence[Choice]) -> Sequence[Choice] | None:
     return found if len(found) <= MAX_CHOICES else None
 
 

@@ -7,7 +7,9 @@ from urllib.parse import urlencode
 
 from django.http import HttpRequest, QueryDict
 
-from registry.models import ME, NOBODY, ListPreference, Person, SavedView
+from console import navigation
+from registry.models import ME, NOBODY, ListPreference, Person
+from registry.models.lists import view_tabs
 from registry.record import labels
 
 MAX_VALUE_LENGTH = 200
@@ -37,6 +39,10 @@ class Listing:
     columns: tuple[Column, ...]
     usual: tuple[str, ...]
     orders: Mapping[str, str] = field(default_factory=lambda: {"name": "name"})
+
+    @property
+    def url(self) -> str:
+        return navigation.address(self.page)
 
     def named(self, names: list[str]) -> tuple[Column, ...]:
         """Return the columns with these names in the list's own order, or the default columns if no name is known."""
@@ -110,17 +116,13 @@ class ListQuery:
 
 def elsewhere(request: HttpRequest, asked: ListQuery, by: Person) -> str | None:
     """Return the query string with the user's default view and columns, or None if the address needs no change."""
-    preference = (
-        ListPreference.objects.filter(person=by, page=asked.listing.page).select_related("default_view").first()
-    )
-    if preference is None:
-        return None
+    preferences = ListPreference.objects.filter(person=by.pk, page=asked.listing.page).order_by()
+    columns, default_query = next(iter(preferences.values_list("columns", "default_view__query")), ([], None))
     wanted = asked
-    if not request.GET and preference.default_view:
-        wanted = ListQuery.of(asked.listing, QueryDict(preference.default_view.query))
-    if "columns" not in request.GET and not wanted.column_names and preference.columns:
-        columns = asked.listing.named(preference.columns)
-        wanted = ListQuery(wanted.listing, wanted.filters, wanted.order, columns, wanted.cursor)
+    if not request.GET and default_query is not None:
+        wanted = ListQuery.of(asked.listing, QueryDict(default_query))
+    if "columns" not in request.GET and not wanted.column_names and columns:
+        wanted = ListQuery(wanted.listing, wanted.filters, wanted.order, asked.listing.named(columns), wanted.cursor)
     if wanted.query == asked.query:
         return None
     return f"{wanted.query}&{urlencode({'cursor': asked.cursor})}" if asked.cursor else wanted.query
@@ -130,7 +132,7 @@ def head(asked: ListQuery, by: Person) -> dict[str, Any]:
     """Return the context for components/list_head.html: the saved views that this user can open, and the columns."""
     shown = {each.name for each in asked.columns}
     return {
-        "views": SavedView.objects.open_to(by, asked.listing.page),
+        "views": view_tabs(by, asked.listing.page),
         "columns_offered": [(each, each.name in shown) for each in asked.listing.columns],
     }
 

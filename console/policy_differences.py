@@ -24,11 +24,13 @@ def settings(policy: Policy) -> list[Setting]:
     """Return the settings for which at least one environment has its own value."""
     found = []
     for name in LIVE_PARTS:
-        if not any(getattr(each, name).model_fields_set for each in policy.environments):
-            continue
+        parts = [getattr(each, name) for each in policy.environments]
+        stated = {field for each in parts for field in each.model_fields_set}
         common: Part = getattr(policy, name)
         for field, info in type(common).model_fields.items():
-            own = (getattr(getattr(each, name), field) for each in policy.environments)
+            if field not in stated:
+                continue
+            own = (getattr(each, field) for each in parts)
             values = tuple(None if value == () else value for value in own)
             if any(value is not None for value in values):
                 label = f"{common.TITLE}: {(info.title or labels.field(field)).lower()}"

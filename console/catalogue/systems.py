@@ -19,7 +19,6 @@ from registry.models import (
     Integration,
     Page,
     System,
-    Team,
     Token,
     counted,
     keyset,
@@ -48,7 +47,7 @@ def systems(request: HttpRequest) -> HttpResponse:
             "unknown": keyset_values(unknown, field="system_slug", size=MAX_UNKNOWN),
         }
 
-    menus = (("team", "Team", lambda: list_pages.named(Team.objects.all())),)
+    menus = (("team", "Team", lambda: list_pages.named("teams")),)
     return list_pages.answer(request, SYSTEMS, found=found, menus=menus, whole=whole)
 
 

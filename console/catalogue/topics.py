@@ -22,7 +22,7 @@ def topics(request: HttpRequest) -> HttpResponse:
     menus = (
         ("kind", "Kind", lambda: kinds),
         ("broker", "Broker", lambda: None),
-        ("producer", "Written by", lambda: list_pages.named(System.objects.all())),
+        ("producer", "Written by", lambda: list_pages.named("systems")),
     )
     return list_pages.answer(request, TOPICS, found=found, menus=menus)
 
@@ -55,7 +55,7 @@ def events(request: HttpRequest) -> HttpResponse:
         return {"page": read.events_page(asked.filters, cursor=asked.cursor, falling=asked.is_falling)}
 
     def systems() -> Any:
-        return list_pages.named(System.objects.all())
+        return list_pages.named("systems")
 
     return list_pages.answer(
         request, EVENTS, found=found, menus=(("publisher", "Published by", systems), ("consumer", "Read by", systems))

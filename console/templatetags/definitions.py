@@ -2,6 +2,7 @@
 
 import re
 from datetime import datetime
+from html import escape
 
 from django import template
 from django.utils import timezone
@@ -59,6 +60,22 @@ def graphql_tables(record: DesignRecord, definition: Definition) -> graphql.Read
 def schema_table(schema: str | None) -> properties.Table:
     """Return the properties of a JSON Schema as a table."""
     return properties.table(schema) if schema else properties.Table()
+
+
+@register.filter
+def schema_rows(table: properties.Table) -> SafeString:
+    """Return the rows of such a table. A large record has thousands, which a template renders slowly."""
+    has_words = table.has_words
+    return SafeString("\n".join(_schema_row(row, has_words=has_words) for row in table.rows))
+
+
+def _schema_row(row: properties.Row, *, has_words: bool) -> str:
+    start = '<tr class="way">' if row.is_way else "<tr>"
+    required = ' <span class="tag">required</span>' if row.is_required else ""
+    name = f'<th scope="row" class="is-depth-{row.depth}"><span class="mono">{escape(row.name)}</span>{required}</th>'
+    allowed = row.range and f'<span class="small">{escape(row.range[0].upper() + row.range[1:])}</span>'
+    words = f"<td>{escape(row.doc)}{allowed}</td>" if has_words else ""
+    return f"{start}{name}\n<td>{escape(row.type)}</td>\n{words}</tr>"
 
 
 @register.filter

@@ -43,8 +43,8 @@ def _parties(row: Any) -> str:
 
 
 def _version(row: Any) -> str:
-    newest = row.current
-    return f'<span class="paired"><span class="version">{newest.version}</span> {state_badge(newest.state)}</span>'
+    version, badge = f"{row.current__major}.{row.current__minor}", state_badge(row.current__state)
+    return f'<span class="paired"><span class="version">{version}</span> {badge}</span>'
 
 
 @functools.lru_cache
@@ -60,7 +60,10 @@ def _tags(row: Any) -> str:
 
 
 def _owner(row: Any) -> str:
-    return f'<span class="nowrap">{escape(row.owner.name)}</span>' if row.owner else ""
+    if row.owner__username is None:
+        return ""
+    name = f"{row.owner__first_name} {row.owner__last_name}".strip() or row.owner__username
+    return f'<span class="nowrap">{escape(name)}</span>'
 
 
 CELLS: dict[str, tuple[str, Callable[[Any], str]]] = {

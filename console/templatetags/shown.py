@@ -169,14 +169,14 @@ def ago(moment: datetime | None) -> str | SafeString:
     """Show how long ago or how far ahead a time is, with the exact time as a tooltip."""
     if moment is None:
         return "never"
-    exact = moment.astimezone(timezone.get_current_timezone())
+    exact = moment.astimezone(timezone.get_default_timezone())
     return _time(exact, _relative(timezone.now() - moment, exact))
 
 
 @register.filter
 def exactly(moment: datetime) -> SafeString:
     """Show a time to the second, for comparison with logs."""
-    exact = moment.astimezone(timezone.get_current_timezone())
+    exact = moment.astimezone(timezone.get_default_timezone())
     return format_html(
         '<time datetime="{}">{}</time>',
         exact.isoformat(timespec="milliseconds"),
@@ -225,7 +225,7 @@ def day(moment: datetime | None) -> str | SafeString:
     """Show a date, with the exact time as a tooltip."""
     if moment is None:
         return ""
-    exact = moment.astimezone(timezone.get_current_timezone())
+    exact = moment.astimezone(timezone.get_default_timezone())
     return _time(exact, exact.strftime("%d %b %Y").lstrip("0"))
 
 
@@ -341,7 +341,12 @@ def verdict(value: str) -> SafeString:
 @register.filter
 def says_nothing(part: base.Part) -> bool:
     """Whether a part of the record has no values."""
-    return part == type(part)()
+    return not part.model_fields_set or part == _empty(type(part))
+
+
+@functools.cache
+def _empty(kind: type[base.Part]) -> base.Part:
+    return kind()
 
 
 @register.filter

@@ -169,6 +169,8 @@ class Column:
     def run(self, key: str) -> tuple[int, int]:
         """Return the first and last row of a node's box, which ends before a row with another node."""
         rows = sorted(self.rows[key])
+        if len(rows) == 1:
+            return rows[0], rows[0]
         others = {row for other, used in self.rows.items() if other != key for row in used}
         last = rows[0]
         for row in rows[1:]:

@@ -19,6 +19,7 @@ class System(models.Model):
         ordering = ("name", "id")
         permissions = (("manage_catalog", "Can manage teams, systems, environments and service tokens"),)
         constraints = (models.CheckConstraint(condition=Q(slug__regex=SLUG), name="system_slug_is_plain"),)
+        indexes = (models.Index(fields=("name", "id"), name="system_by_name"),)
 
     def __str__(self) -> str:
         return self.name

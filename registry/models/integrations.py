@@ -9,12 +9,12 @@ from django.contrib.postgres.expressions import ArraySubquery
 from django.contrib.postgres.fields import ArrayField
 from django.contrib.postgres.indexes import GinIndex
 from django.db import models
-from django.db.models import Count, Exists, OuterRef, Q, Subquery, Value
-from django.db.models.functions import Coalesce, Concat, JSONArray, JSONObject
+from django.db.models import Exists, OuterRef, Q, Subquery
 from django.utils import timezone
 
 from .checks import SLUG, both_or_neither
 from .people import Person
+from .sql import Sql
 
 NEVER = datetime(1970, 1, 1, tzinfo=UTC)
 NOBODY = "~nobody"
@@ -24,6 +24,24 @@ ME = "~me"
 HEARD_OF_WITHIN = timedelta(seconds=3 * settings.REPORT_EVERY_SECONDS)
 """After three missed reports, an instance counts as silent."""
 DOCUMENTS = ("current__document", "in_force__document")
+
+_TAGS = """ARRAY(
+    SELECT (SELECT slug FROM registry_tag WHERE id = tag_id) FROM registry_tagging tagging
+    WHERE tagging.integration_id = {} ORDER BY 1)"""
+_OVERRIDDEN = """
+    SELECT expires_at FROM registry_override override
+    WHERE override.integration_id = {} AND ended_at IS NULL ORDER BY 1 DESC LIMIT 1"""
+_SERVED = """ARRAY(
+    SELECT jsonb_build_object('environment', environment.name, 'slug', environment.slug, 'kind', newest.kind,
+        'version', (SELECT major || '.' || minor FROM registry_revision WHERE id = newest.revision_id))
+    FROM registry_environment environment, LATERAL (
+        SELECT kind, revision_id FROM registry_release release
+        WHERE release.integration_id = {} AND environment_id = environment.id ORDER BY number DESC LIMIT 1) newest
+    ORDER BY environment.id)"""
+_REPORTING = "SELECT count(*) FROM registry_instancereport report WHERE report.integration_id = {} AND reported_at > {}"
+_PARTY_SYSTEMS = """ARRAY(
+    SELECT ARRAY[role, system_slug] FROM registry_indexedparty party
+    WHERE party.revision_id = {} AND system_slug <> '' ORDER BY id)"""
 
 
 def rows(model: str) -> Any:
@@ -78,27 +96,17 @@ class IntegrationQuerySet(models.QuerySet["Integration"]):
 
     def with_tags(self) -> Self:
         """Add `tag_slugs`, in the same query."""
-        borne = rows("Tagging").filter(integration=OuterRef("pk")).order_by("tag__slug")
-        return self.annotate(tag_slugs=ArraySubquery(borne.values("tag__slug")))
+        return self.annotate(tag_slugs=Sql(_TAGS, "pk", output_field=ArrayField(models.CharField())))
 
     def with_override(self) -> Self:
         """Add `overridden`, the time until which an override is active, or None. Uses the same query."""
-        running = rows("Override").running().filter(integration=OuterRef("pk")).order_by("-expires_at")
-        return self.annotate(overridden=Subquery(running.values("expires_at")[:1]))
+        return self.annotate(overridden=Sql(_OVERRIDDEN, "pk", output_field=models.DateTimeField()))
 
     def with_served(self) -> Self:
         """Add `served`, the release in each environment, and `reporting`, the number of active instances."""
-        newest = rows("Release").filter(integration=OuterRef("pk")).order_by("environment_id", "-number")
-        version = Concat("revision__major", Value("."), "revision__minor", output_field=models.CharField())
-        told = JSONObject(environment="environment__name", slug="environment__slug", version=version, kind="kind")
-        served = newest.distinct("environment_id").values(told=told)
-        heard_of = rows("InstanceReport").filter(
-            integration=OuterRef("pk"), reported_at__gt=timezone.now() - HEARD_OF_WITHIN
-        )
-        counted = heard_of.order_by().values("integration").annotate(count=Count("id")).values("count")
         return self.annotate(
-            served=ArraySubquery(served, output_field=ArrayField(models.JSONField())),
-            reporting=Coalesce(Subquery(counted), 0, output_field=models.IntegerField()),
+            served=Sql(_SERVED, "pk", output_field=ArrayField(models.JSONField())),
+            reporting=Sql(_REPORTING, "pk", timezone.now() - HEARD_OF_WITHIN, output_field=models.IntegerField()),
         )
 
     def with_sides(self) -> Self:
@@ -117,8 +125,8 @@ class IntegrationQuerySet(models.QuerySet["Integration"]):
 
     def with_party_systems(self) -> Self:
         """Add `party_systems`, the role and system of each party of the newest version, in the record's order."""
-        parties = rows("IndexedParty").filter(revision=OuterRef("current")).exclude(system_slug="").order_by("pk")
-        return self.annotate(party_systems=ArraySubquery(parties.values(pair=JSONArray("role", "system_slug"))))
+        pairs = ArrayField(ArrayField(models.CharField()))
+        return self.annotate(party_systems=Sql(_PARTY_SYSTEMS, "current", output_field=pairs))
 
     def tagged(self, slug: str) -> Self:
         tag = Subquery(rows("Tag").filter(slug=slug).values("pk"))
@@ -148,19 +156,6 @@ class IntegrationQuerySet(models.QuerySet["Integration"]):
         """Select integrations that another user asked to retire, the oldest request first."""
         asked = self.filter(retirement_requested_at__isnull=False).exclude(retirement_requested_by=person)
         return asked.select_related("retirement_requested_by").defer("search_text").order_by("retirement_requested_at")
-
-    def drafts_of(self, person: Person) -> Self:
-        """Select integrations with an open draft that the user created or edited, the latest first.
-
-        Adds `last_review`, the state of the latest review, or None if there was none.
-        """
-        # Two lists of keys are faster than a condition on each integration: they only contain the user's drafts.
-        begun = rows("Revision").filter(state="draft", created_by=person).order_by().values("pk")
-        written = rows("Contribution").filter(revision__state="draft", person=person).values("revision")
-        ended = rows("Review").filter(revision=OuterRef("current")).order_by("-id").values("state")
-        found = self.filter(current__in=begun.union(written)).annotate(last_review=Subquery(ended[:1]))
-        found = found.select_related("current").defer("current__document", "search_text")
-        return found.order_by("-updated_at", "-id")
 
 
 class Integration(models.Model):
@@ -241,6 +236,7 @@ class Integration(models.Model):
             models.Index(fields=("updated_at", "id"), name="integration_by_change"),
             models.Index(fields=("created_at", "id"), name="integration_by_beginning"),
             models.Index(fields=("criticality_rank", "id"), name="integration_by_criticality"),
+            models.Index(fields=("-criticality_rank", "id"), name="integration_most_critical"),
             models.Index(fields=("findings_rank", "id"), name="integration_by_findings"),
             models.Index(fields=("checked_at", "id"), name="integration_by_check"),
             # One index per filter, each in the order of the list.

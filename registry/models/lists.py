@@ -1,13 +1,29 @@
 """Personal settings of lists: saved views and chosen columns."""
 
+from typing import Any
+
 from django.contrib.postgres.fields import ArrayField
 from django.db import models
 from django.db.models import Q
 
-from .people import Person
+from .people import NAME_SQL, Person
+from .sql import select
 
 LISTS = ("integrations", "systems", "teams", "topics", "events")
 MAX_QUERY_LENGTH = 2_000
+
+
+_TABS = f"""
+SELECT name, query, owner_id, {NAME_SQL} AS owner_name
+FROM registry_savedview saved JOIN registry_person person ON person.id = owner_id
+WHERE page = %(page)s AND (owner_id = %(person)s OR is_shared)
+ORDER BY owner_id <> %(person)s, name, saved.id
+"""  # noqa: S608 - made of constants
+
+
+def view_tabs(person: Person, page: str) -> list[Any]:
+    """Return what the head of a list shows of the views that are `open_to` the user."""
+    return select(_TABS, person=person.pk, page=page)
 
 
 class SavedViewQuerySet(models.QuerySet["SavedView"]):

@@ -13,6 +13,8 @@ from .checks import SLUG
 INTERNAL_ONLY = ("manage_catalog", "write_any_record")
 """Permissions that have no effect for external users, because they reach beyond their own teams."""
 # Almost every request asks this, and the ORM takes longer to write it than PostgreSQL to answer it.
+NAME_SQL = "coalesce(nullif(trim(first_name || ' ' || last_name), ''), username)"
+"""`Person.name` in SQL."""
 _GRANTED = """
     SELECT codename FROM auth_permission WHERE id = ANY(ARRAY(
         SELECT permission_id FROM registry_person_user_permissions WHERE person_id = %s
@@ -78,6 +80,7 @@ class Team(models.Model):
     class Meta:
         ordering = ("name", "id")
         constraints = (models.CheckConstraint(condition=Q(slug__regex=SLUG), name="team_slug_is_plain"),)
+        indexes = (models.Index(fields=("name", "id"), name="team_by_name"),)
 
     def __str__(self) -> str:
         return self.name

@@ -8,10 +8,7 @@ from dataclasses import dataclass
 from typing import Any
 
 from django.db import models
-from django.db.models import Case, CharField, Exists, F, IntegerField, OuterRef, Q, Value, When
-from django.db.models.fields.json import KeyTextTransform, KeyTransform
-from django.db.models.functions import Cast, Coalesce
-from django.db.models.lookups import GreaterThan
+from django.db.models import Case, CharField, Exists, F, OuterRef, Q, Value, When
 from django.utils import timezone
 
 from registry.record import SECTIONS, DesignRecord, documents
@@ -21,8 +18,9 @@ from .approval import Delegation
 from .checks import SHA256, both_or_neither, set_exactly_when
 from .index import IndexedParty
 from .integrations import Integration
-from .people import Membership, Person, granted
+from .people import Person, granted
 from .revisions import Contribution, Revision
+from .sql import condition, select
 
 
 class Role(models.TextChoices):
@@ -60,6 +58,20 @@ ALL_FIVE: dict[str, Any] = {
     "threads_block": True,
 }
 """The signatures a review needs if no approval rule applies."""
+
+_SIGNED = "SELECT count(*) FROM registry_signoff given WHERE given.review_id = {} AND given.voided_at IS NULL"
+_LACKS = "coalesce(({} -> 'minimums' ->> {})::integer, 0) > (" + _SIGNED + " AND given.role = {})"
+_HAS_SIGNED = "(" + _SIGNED + " AND {} IN (given.person_id, given.authority_id)) > 0"
+_HAS_PARTY = """ARRAY(
+    SELECT team_slug FROM registry_indexedparty party WHERE party.revision_id = {} AND party.role = {}
+) && {}::varchar[]"""
+_CONCERNS = """{} = ANY(ARRAY(
+    SELECT revision_id FROM registry_indexedparty WHERE team_slug = ANY({}::varchar[])
+    UNION ALL SELECT revision_id FROM registry_review own WHERE state = 'open' AND submitted_by_id = {}))"""
+_MEMBERSHIPS = """
+SELECT person_id, slug, is_lead, is_platform FROM registry_membership JOIN registry_team team ON team.id = team_id
+WHERE person_id = ANY(%(people)s)
+"""
 
 
 def all_five() -> dict[str, Any]:
@@ -102,20 +114,9 @@ class ReviewQuerySet(models.QuerySet["Review"]):
         """Select the open reviews that can concern these identities, so that the roles are only checked for those."""
         if any(name.is_on_platform or name.approves for name in names):
             return self.open()
-        submitted = self.open().filter(submitted_by=names[0].person)
         if not (teams := sorted({slug for name in names for slug in name.leads})):
-            return submitted
-        of_teams = IndexedParty.objects.filter(team_slug__in=teams).order_by().values("revision")
-        return self.open().filter(revision__in=of_teams.union(submitted.order_by().values("revision")))
-
-    def with_signed(self) -> "ReviewQuerySet":
-        """Add `signed`, the number of valid signatures."""
-        return self.annotate(signed=_Signatures("pk", role=""))
-
-    def approved_lately(self) -> "ReviewQuerySet":
-        """Select approved reviews, the latest first."""
-        found = self.filter(state=Review.State.APPROVED).select_related("integration", "revision", "ended_by")
-        return found.defer("document", "revision__document", "integration__search_text").order_by("-ended_at", "-id")
+            return self.open().filter(submitted_by=names[0].person)
+        return self.open().filter(condition(_CONCERNS, "revision", teams, names[0].person))
 
     def waiting_for_team(self, slug: str) -> "ReviewQuerySet":
         """Select open reviews that need the signature of a lead of this team, the oldest first."""
@@ -134,18 +135,8 @@ class ReviewQuerySet(models.QuerySet["Review"]):
     @staticmethod
     def _lacks(role: Role) -> Q:
         """Return the condition that signatures are missing in this role."""
-        wanted = Cast(KeyTextTransform(role.value, KeyTransform("minimums", "requirement")), IntegerField())
-        return Q(GreaterThan(Coalesce(wanted, 0), _Signatures("pk", role=role.value)))
-
-
-class _Signatures(models.Func):
-    """The number of a review's valid signatures in a role, or all for "". Much faster to build than a Subquery."""
-
-    template = (
-        '(SELECT count(*) FROM "registry_signoff" given'
-        " WHERE given.review_id = %(expressions)s AND given.voided_at IS NULL AND '%(role)s' IN (given.role, ''))"
-    )
-    output_field = IntegerField()
+        name = Value(role.value)
+        return condition(_LACKS, "requirement", name, "pk", name)
 
 
 @dataclass(frozen=True, slots=True)
@@ -177,10 +168,7 @@ def _names(person: Person) -> list[_Name]:
     lent = Delegation.objects.in_force(timezone.now()).filter(delegate=person).values_list("holder", flat=True)
     people = [person.pk, *lent]
     held: defaultdict[int, list[tuple[str, bool, bool]]] = defaultdict(list)
-    memberships = Membership.objects.filter(person__in=people)
-    for each, slug, is_lead, is_platform in memberships.values_list(
-        "person", "team__slug", "is_lead", "team__is_platform"
-    ):
+    for each, slug, is_lead, is_platform in select(_MEMBERSHIPS, people=people):
         held[each].append((slug, is_lead, is_platform))
     approvers = _approvers(person, people[1:])
     own = held[person.pk]
@@ -216,8 +204,7 @@ def _own(name: _Name) -> Q:
 
 
 def _leads(name: _Name, side: str) -> Q:
-    parties = IndexedParty.objects.filter(revision=OuterRef("revision"), role=side, team_slug__in=sorted(name.leads))
-    return Q(Exists(parties)) & _own(name)
+    return condition(_HAS_PARTY, "revision", Value(side), sorted(name.leads)) & _own(name)
 
 
 def _approves(name: _Name, person: Person) -> Q:
@@ -230,8 +217,7 @@ def _approves(name: _Name, person: Person) -> Q:
 
 def _has_signed(person: int) -> Q:
     """Return the condition that a user is named on the review, as the signer or as the one signed for."""
-    standing = SignOff.objects.filter(review=OuterRef("pk"), voided_at__isnull=True)
-    return Q(Exists(standing.filter(Q(person=person) | Q(authority=person))))
+    return condition(_HAS_SIGNED, "pk", person)
 
 
 def _wrote(person: int) -> Q:
@@ -305,6 +291,9 @@ class Review(models.Model):
         )
         indexes = (
             models.Index(fields=("submitted_at", "id"), condition=Q(state="open"), name="review_waiting"),
+            models.Index(
+                fields=("submitted_by", "submitted_at", "id"), condition=Q(state="open"), name="review_open_by_author"
+            ),
             models.Index(fields=("ended_at", "id"), condition=Q(state="approved"), name="review_approved_lately"),
             models.Index(fields=("content_hash",), name="review_by_hash"),
         )

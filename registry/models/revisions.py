@@ -66,6 +66,7 @@ class Revision(models.Model):
         # The operator class allows prefix searches, whatever the collation of the database is.
         indexes = (
             models.Index(fields=("created_by",), condition=Q(state="draft"), name="revision_draft_by_creator"),
+            models.Index(fields=("id",), condition=Q(state="draft"), name="revision_draft"),
             models.Index(fields=("content_hash",), opclasses=("varchar_pattern_ops",), name="revision_by_hash"),
         )
 

@@ -2,7 +2,7 @@
 
 from typing import Any, Self
 
-from django.db import connection, models
+from django.db import models
 from django.db.models import Count, Exists, F, IntegerField, OuterRef, Q, QuerySet, Subquery
 from django.db.models.functions import Coalesce
 
@@ -13,25 +13,6 @@ from .revisions import Contribution, Revision
 
 OPEN = (Revision.State.DRAFT, Revision.State.IN_REVIEW)
 """The states in which a version can be commented on."""
-
-INVOLVEMENT = """
-SELECT EXISTS (SELECT FROM registry_thread WHERE opened_by_id = %(person)s AND resolved_at IS NULL)
-    OR EXISTS (SELECT FROM registry_thread JOIN registry_contribution USING (revision_id)
-               WHERE person_id = %(person)s AND resolved_at IS NULL),
-    EXISTS (SELECT FROM registry_visit JOIN registry_revision revision ON revision.id = revision_id
-            WHERE person_id = %(person)s AND revision.state IN ('draft', 'in_review'))
-"""
-
-
-def involvement(person: Person) -> tuple[bool, bool]:
-    """Return whether the user has open threads, and whether they have viewed an open version.
-
-    If not, `waiting_for` and `changed` find nothing. This is much cheaper than building and planning those queries.
-    """
-    with connection.cursor() as cursor:
-        cursor.execute(INVOLVEMENT, {"person": person.pk})
-        has_threads, has_visits = cursor.fetchone()
-    return has_threads, has_visits
 
 
 class ThreadQuerySet(models.QuerySet["Thread"]):

@@ -117,7 +117,7 @@ def refuse(kind: str, message: str, fix: str) -> PydanticCustomError:
 
 
 def _printable(text: str) -> str:
-    found = _UNPRINTABLE.search(text)
+    found = not text.isprintable() and _UNPRINTABLE.search(text)
     if found:
         raise refuse(
             "text", f"contains a character that cannot be displayed (U+{ord(found[0]):04X})", "Remove that character."

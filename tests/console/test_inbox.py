@@ -132,7 +132,7 @@ def test_the_inbox_counts_what_it_does_not_show_and_costs_the_same(
     for size in (1, 21):
         while Thread.objects.count() < size:
             threads.open_thread(review.revision, path="sla", text="Why?", by=cora)
-        with django_assert_num_queries(16):
+        with django_assert_num_queries(14):
             page = client.get("/")
     assert wording("the-20-oldest-of-each-kind") in text(page)
     assert len(page.context["to_answer"].rows) == 20

@@ -19,9 +19,9 @@ Count = Callable[..., Any]
 
 FULL = [
     # the page, and the exact number of its database queries
-    ("home", {}, "", 14),
-    ("integrations", {}, "", 11),
-    ("integrations", {}, "?q=payments&state=active&type=synchronous&team=payments", 11),
+    ("home", {}, "", 12),
+    ("integrations", {}, "", 8),
+    ("integrations", {}, "?q=payments&state=active&type=synchronous&team=payments", 8),
     ("integration", {"slug": "orders-to-payments"}, "", 8),
     ("integration", {"slug": "orders-to-payments"}, "?revision=1.0", 8),
     ("integration", {"slug": "orders-to-payments"}, "?revision=0.1", 10),
@@ -171,7 +171,7 @@ def test_the_list_costs_the_same_with_ten_rows_and_with_sixty(
     for size in (10, 60):
         for number in range(Integration.objects.count(), size):
             integrations.create(name=f"Number {number:03}", slug=f"n-{number}", document=landscape.document(), by=ann)
-        with django_assert_num_queries(11):
+        with django_assert_num_queries(8):
             by_ann.get(reverse("integrations"))
 
 

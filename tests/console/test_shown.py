@@ -4,12 +4,17 @@ from datetime import timedelta
 
 import pytest
 from django.utils import timezone
+from django.utils.html import strip_tags
 
 from console import highlight
 from console.changes import Marker
 from console.live import settings_table
 from console.templatetags import shown
+from console.templatetags.contracts import contract_section
+from console.templatetags.definitions import schema_rows
+from registry.definitions import properties
 from registry.diff import Change
+from registry.record.contracts import Contract
 from tests.wording import wording
 
 
@@ -109,3 +114,16 @@ def test_settings_are_read_in_the_order_of_the_document() -> None:
             ),
         ),
     ]
+
+
+def test_the_rows_of_a_schema_are_escaped():
+    row = properties.Row("<img>", "<img>", range="<img>", doc="<img>")
+    assert schema_rows(properties.Table((row,))).count("&lt;img&gt;") == 4
+
+
+@pytest.mark.parametrize(("total", "is_coloured"), [(20, True), (21, False)])
+def test_a_large_record_shows_its_folded_schemas_without_colours(total, is_coloured):
+    contract = Contract.model_validate({"operations": [{"request_schema": '{"title":"<img>"}'}]})
+    folded = contract_section("", contract, 1, total).partition("<details")[2].partition("</details>")[0]
+    assert '{\n  "title": "&lt;img&gt;"\n}' in strip_tags(folded)
+    assert ("<span" in folded) == is_coloured

@@ -10,7 +10,7 @@ from django.db import connection
 from django.utils import timezone
 
 from registry.errors import Invalid
-from registry.models import Contribution, Event, Integration, Page, Person, keyset
+from registry.models import Contribution, Event, Integration, Page, Person, inbox, keyset
 from registry.services.authoring import integrations, revisions
 from registry.services.review import submitting
 from tests import landscape
@@ -140,13 +140,13 @@ def test_my_drafts_are_those_i_began_or_wrote_in(
 ) -> None:
     ada.groups.add(landscape.group_of("lead-architects"))
     with django_assert_num_queries(1):
-        assert [str(each.current) for each in Integration.objects.drafts_of(ann)] == ["0.1"]
-    assert list(Integration.objects.drafts_of(ada)) == []
+        assert [each.version for each in inbox.drafts(ann, limit=9)] == ["0.1"]
+    assert inbox.drafts(ada, limit=9) == []
     draft = revisions.save_section(draft, "sla", {"rto": "PT4H"}, by=ada, if_match=draft.etag)
-    assert list(Integration.objects.drafts_of(ada)) == [draft.integration]
-    assert list(Integration.objects.drafts_of(mallory)) == []
+    assert [each.slug for each in inbox.drafts(ada, limit=9)] == [draft.integration.slug]
+    assert inbox.drafts(mallory, limit=9) == []
     submitting.submit(draft, by=ann, if_match=draft.etag, change_note="x")
-    assert list(Integration.objects.drafts_of(ann)) == []
+    assert inbox.drafts(ann, limit=9) == []
 
 
 def test_the_trail_is_filtered(integration: Integration, ann: Person) -> None:

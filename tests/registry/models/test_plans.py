@@ -20,7 +20,7 @@ LONG = "integration|revision|indexed[a-z]*|tagging"
 FILTERS: dict[str, tuple[dict[str, str], str]] = {
     # the filter, and the index that it uses
     "state": ({"state": "active"}, "integration_of_state"),
-    "draft": ({"revision_state": "draft"}, "revision_draft_by_creator"),
+    "draft": ({"revision_state": "draft"}, "revision_draft"),
     "type": ({"type": "synchronous"}, "integration_of_type"),
     "criticality": ({"criticality": "critical"}, "integration_of_criticality"),
     "errors": ({"findings": "error"}, "integration_with_errors"),
