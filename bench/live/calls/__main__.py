@@ -69,6 +69,7 @@ def report(languages: list[str], rounds: int, endpoint: str) -> Iterator[str]:
     yield "the transport responds at once, so the network is left out. *Over loopback* to nginx, the library"
     yield "also sends three more headers and handles the timeout. Python is measured without OpenTelemetry,"
     yield "and its figure is net of the work that the SDK saves httpx on plain paths and responses without cookies."
+    yield "Node.js's figure is net too: the SDK reads the body with fewer copies than fetch does."
     yield f"Java's time excludes the compiler and garbage collector. The load was {os.getloadavg()[0]:.1f}.\n"
     yield "| SDK | in memory: bare | added | target, µs | over loopback: bare | added |"
     yield "|---|---|---|---|---|---|"
