@@ -70,12 +70,12 @@ def browser() -> str | None:
 def spread(given: list[str]) -> list[str]:
     """Distribute the tests over all cores by file, because tests in a file share expensive fixtures. Keep their order.
 
-    If tests wait for browsers, brokers and processes, use twice as many workers as cores.
+    If tests wait for browsers, brokers and processes, use three workers for two cores.
     """
     if any(each.startswith(("-n", "--numprocesses")) for each in given):
         return []
     cores = os.cpu_count() or 1
-    workers = cores if QUICK in given else cores * 2
+    workers = cores if QUICK in given else cores + (cores + 1) // 2
     return ["-n", str(workers), "--dist", "loadfile", "--no-loadscope-reorder"]
 
 

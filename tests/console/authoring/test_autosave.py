@@ -4,6 +4,7 @@ import json
 import re
 from html import unescape
 from typing import Any
+from urllib.parse import urlencode
 
 import pytest
 from django.test import Client
@@ -314,7 +315,7 @@ def test_more_than_can_be_taken_is_refused_in_words(browser: Client, integration
         page = browser.post(url, typed)
         assert page.status_code == 413
         assert wording("more-than-this-page-can-take") in page.content.decode()
-        answer = browser.post(url, typed, headers=SCRIPT)
+        answer = browser.post(url, urlencode(typed), "application/x-www-form-urlencoded", headers=SCRIPT)
         assert (answer.status_code, answer["Content-Type"]) == (413, "text/plain")
     assert saved(integration) == before
 

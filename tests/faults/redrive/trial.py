@@ -209,13 +209,14 @@ class Trial:
         while True:
             self.workers.start()
             self.consumers.start()
-            with suppress(OperationalError, InterfaceError):
+            try:
                 if true():
                     return
                 self.attend()
                 if time.monotonic() - self.moved_at > self.stand.lease_s + 2:
                     self.settle_by_hand()
-            connection.close()
+            except (OperationalError, InterfaceError):
+                connection.close()
             if time.monotonic() - began > TOO_LONG_S or time.monotonic() - self.moved_at > STUCK_S:
                 raise TimeoutError(f"Nothing moved any more: {self.stood}, {dict(self.stands())}, {self.trouble()}")
             time.sleep(0.05)

@@ -31,6 +31,7 @@ TABLES = """
 CREATE TABLE effects (wire_id text, body bytea, number bigserial);
 CREATE TABLE arrivals (wire_id text, attempt text, UNIQUE (wire_id, attempt));
 """
+IDLE_S = 0.25
 AT_ONCE = 300
 """The number of messages collected at once. It is small, so that workers take turns."""
 
@@ -40,8 +41,8 @@ def work(number: int, source: int) -> None:
     leases.LEASE = timedelta(seconds=settings.REDRIVE_LEASE_SECONDS)
     while True:
         try:
-            collecting.collect(source, limit=AT_ONCE)
-            sending.drive()
+            if not collecting.collect(source, limit=AT_ONCE) + sending.drive():
+                time.sleep(IDLE_S)
         except (OperationalError, InterfaceError, BrokerError):
             connection.close()
             time.sleep(0.05)

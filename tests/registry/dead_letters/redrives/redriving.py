@@ -101,13 +101,14 @@ def freed(job: RedriveJob) -> RedriveJob:
 
 
 def driven(job: RedriveJob, *, limit: int = 60) -> RedriveJob:
-    """Advance the redrive until it ends or waits for a user. Sent messages immediately count as processed."""
+    """Advance the redrive until it ends or waits for something. Sent messages immediately count as processed."""
+    idle_rounds = 0
     for _ in range(limit):
         RedriveJob.objects.filter(pk=job.pk).update(next_send_at=None, rate_per_minute=60_000)
-        sending.advance(job.pk, seconds=1)
+        idle_rounds = 0 if sending.advance(job.pk, seconds=1) else idle_rounds + 1
         recovery.presume(at=over())
         job.refresh_from_db()
-        if job not in RedriveJob.objects.moving() or "person" in job.trouble:
+        if job not in RedriveJob.objects.moving() or "person" in job.trouble or idle_rounds == 8:
             break
     return job
 

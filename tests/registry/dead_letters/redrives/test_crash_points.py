@@ -232,7 +232,7 @@ def test_a_refusal_says_nothing_of_an_earlier_attempt(
     sending.advance(job.pk)
     cut.swallows = False
     stream.client.delete(stream.name)
-    sending.advance(freed(job).pk, seconds=1)
+    sending.advance(freed(job).pk)
     assert tried(job)[:2] == ["unknown", "refused"]
     assert states(source) == ["uncertain"], "it may have arrived before the stream went"
 
