@@ -110,6 +110,7 @@ class Trial:
     probes: int = 0
     moved_at: float = field(default_factory=time.monotonic)
     stood: tuple[int, ...] = ()
+    consumer_database: psycopg.Connection | None = None
 
     @property
     def total(self) -> int:
@@ -150,6 +151,8 @@ class Trial:
             sampler.join(10)
         found.samples, found.imbalance = sampler.samples, sampler.wrong
         self.judge(found)
+        if self.consumer_database:
+            self.consumer_database.close()
         found.seconds = time.monotonic() - began
         return found
 
@@ -219,7 +222,7 @@ class Trial:
                 connection.close()
             if time.monotonic() - began > TOO_LONG_S or time.monotonic() - self.moved_at > STUCK_S:
                 raise TimeoutError(f"Nothing moved any more: {self.stood}, {dict(self.stands())}, {self.trouble()}")
-            time.sleep(0.05)
+            time.sleep(0.05 if time.monotonic() - self.moved_at < 0.5 else 0.25)
 
     def share(self) -> float:
         """Return the completed share of the work, which consists of collecting messages and processing them."""
@@ -312,8 +315,9 @@ class Trial:
 
     def ask(self, statement: str) -> list[Any]:
         try:
-            with psycopg.connect(self.stand.effects) as held:
-                return held.execute(statement).fetchall()
+            if self.consumer_database is None or self.consumer_database.closed:
+                self.consumer_database = psycopg.connect(self.stand.effects, autocommit=True)
+            return self.consumer_database.execute(statement).fetchall()
         except psycopg.OperationalError as gone:
             raise OperationalError(str(gone)) from None
 
