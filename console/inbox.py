@@ -19,6 +19,7 @@ from registry import permissions
 from registry.dead_letters import undecided
 from registry.models import Comment, Integration, Override, Person, RedriveJob, Review, Thread, Visit
 from registry.models import inbox as queries
+from registry.models.people import display_name
 
 MAX_SHOWN = 20
 MAX_RECENT = 5
@@ -74,7 +75,7 @@ def inbox(request: HttpRequest) -> HttpResponse:
     drafts = _cut(queries.drafts(by, limit=MAX_SHOWN + 1))
     present = queries.present(by)
     waiting = {
-        "to_sign": _cut(Review.objects.waiting_for(by).values_list(*OF_REVIEW, *SIZE, named=True)[: MAX_SHOWN + 1]),
+        "to_sign": _to_sign(by),
         "to_second": _redrives_to_approve(by, held),
         "to_answer": _first(Thread.objects.waiting_for(by), "path", *OF_REVISION) if present.threads else NOTHING,
         "changed": _first(Visit.objects.changed(by), *OF_VISIT, *_name_of("review__ended_by"))
@@ -125,6 +126,11 @@ def _name_of(person: str) -> tuple[str, ...]:
     return tuple(f"{person}__{field}" for field in ("first_name", "last_name", "username"))
 
 
+def _to_sign(by: Person) -> Waiting:
+    found = Review.objects.waiting_for(by).annotate(author=display_name("submitted_by"))
+    return _cut(found.values_list(*OF_REVIEW, *SIZE, "author", named=True)[: MAX_SHOWN + 1])
+
+
 def _redrives_to_approve(by: Person, held: frozenset[str]) -> Waiting:
     """Return the redrives that `permissions.may_second` lets this user approve."""
     if not held & {"redrive_letters", "approve_revision"}:
@@ -150,7 +156,7 @@ def _signatures(reviews: Iterable[Any]) -> Iterator[Task]:
             "edit",
             each.integration__name,
             each.version,
-            ". ".join(filter(None, (f"{size}{breaking}", each.change_note))),
+            f"{size}{breaking}. " + ": ".join(filter(None, (each.author, each.change_note))),
             reverse("review", args=[each.integration__slug]),
             "Sign",
         )

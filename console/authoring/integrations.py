@@ -12,6 +12,7 @@ from console.listings import INTEGRATIONS, ListQuery
 from console.people import signed_in
 from registry import permissions
 from registry.models import ME, NOBODY, Integration, Revision, choices, keyset
+from registry.models.people import display_name
 from registry.record import labels
 from registry.record.overview import Criticality, IntegrationType
 
@@ -19,10 +20,9 @@ COUNTED_UP_TO = 1_000
 SHOWN = (
     *("pk", "slug", "name", "project", "type", "criticality", "criticality_rank", "state", "created_at", "updated_at"),
     *("errors", "warnings", "findings_rank", "current__major", "current__minor", "current__state"),
-    *("tag_slugs", "overridden", "party_systems"),
+    *("tag_slugs", "overridden", "party_systems", "owner_name"),
 )
 """The fields that the columns show or sort by."""
-OF_OWNER = ("owner__first_name", "owner__last_name", "owner__username")
 
 
 def integrations(request: HttpRequest) -> HttpResponse:
@@ -31,10 +31,9 @@ def integrations(request: HttpRequest) -> HttpResponse:
 
     def found(asked: ListQuery) -> dict[str, Any]:
         rows = Integration.objects.listing(**asked.for_reader(by))
-        fields = SHOWN + OF_OWNER if any(each.name == "owner" for each in asked.columns) else SHOWN
-        shown: Any = rows.with_tags().with_override().with_party_systems().values_list(*fields, named=True)
+        shown: Any = rows.with_tags().with_override().with_party_systems().annotate(owner_name=display_name("owner"))
         return {
-            "page": keyset(shown, order=asked.field, cursor=asked.cursor),
+            "page": keyset(shown.values_list(*SHOWN, named=True), order=asked.field, cursor=asked.cursor),
             "count": rows.order_by()[: COUNTED_UP_TO + 1].count(),
             "counted_up_to": COUNTED_UP_TO,
             "may_edit": may_edit,

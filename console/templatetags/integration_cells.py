@@ -60,10 +60,7 @@ def _tags(row: Any) -> str:
 
 
 def _owner(row: Any) -> str:
-    if row.owner__username is None:
-        return ""
-    name = f"{row.owner__first_name} {row.owner__last_name}".strip() or row.owner__username
-    return f'<span class="nowrap">{escape(name)}</span>'
+    return f'<span class="nowrap">{escape(row.owner_name)}</span>' if row.owner_name else ""
 
 
 CELLS: dict[str, tuple[str, Callable[[Any], str]]] = {

@@ -9,6 +9,7 @@ from django.db.models import Q
 from django.db.models.expressions import RawSQL
 
 from .checks import SLUG
+from .sql import Sql
 
 INTERNAL_ONLY = ("manage_catalog", "write_any_record")
 """Permissions that have no effect for external users, because they reach beyond their own teams."""
@@ -22,6 +23,12 @@ _GRANTED = """
         WHERE group_id = ANY(ARRAY(SELECT group_id FROM registry_person_groups WHERE person_id = %s))))
     AND (SELECT app_label FROM django_content_type WHERE id = content_type_id) = 'registry' AND codename <> ALL(%s)
 """
+
+
+def display_name(field: str) -> Sql:
+    """Select the name of the user that a field refers to, without loading the user."""
+    sql = f"SELECT {NAME_SQL} FROM registry_person named WHERE named.id = {{}}"  # noqa: S608 - made of constants
+    return Sql(sql, field, output_field=models.CharField())
 
 
 def granted(codename: str) -> Q:

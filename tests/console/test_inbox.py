@@ -180,3 +180,11 @@ def test_nothing_is_said_of_dead_letters_where_none_lies_open(approved: Integrat
     letters.source(approved, letters.broker(Environment.objects.get(slug="production")))
     depths.count_depths()
     assert 'aria-labelledby="dead"' not in home(ops).content.decode()
+
+
+def test_a_review_names_its_author_who_sees_how_many_have_signed(review, sign, ann, cora):
+    sign(review, "author", "platform")
+    [task] = home(cora).context["tasks"]
+    assert ann.name in task.text
+    [waiting] = home(ann).context["submitted"].rows
+    assert (waiting.slug, waiting.version, waiting.signed, waiting.wanted) == ("orders-to-payments", "0.1", 2, 5)
