@@ -35,10 +35,11 @@ export async function attempt(send, { url, init }, contract, remainingMs) {
     hasHeaders = true;
     const { status } = response;
     if (init.stream || !response.body) return { status, response };
-    // arrayBuffer() would copy the body twice.
-    const reader = response.body.getReader();
+    // arrayBuffer() copies the body twice, so it's only used for bodies without a reader, such as node-fetch's.
+    const reader = response.body.getReader?.();
     const chunks = [];
-    for (let read = await reader.read(); !read.done; read = await reader.read()) chunks.push(read.value);
+    if (reader) for (let read = await reader.read(); !read.done; read = await reader.read()) chunks.push(read.value);
+    else chunks.push(new Uint8Array(await response.arrayBuffer()));
     returnController(loan);
     return { status, response: buffered(response, chunks.length === 1 ? chunks[0] : Buffer.concat(chunks)) };
   } catch (error) {

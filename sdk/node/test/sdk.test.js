@@ -5,7 +5,7 @@ import { getEventListeners, once } from "node:events";
 import { readFileSync } from "node:fs";
 import { createServer } from "node:http";
 import { Readable } from "node:stream";
-import { text } from "node:stream/consumers";
+import { arrayBuffer, text } from "node:stream/consumers";
 import { test } from "node:test";
 import { inspect } from "node:util";
 import { CircuitBreaker } from "../src/breaker.js";
@@ -49,6 +49,16 @@ for (const size of [0, 3, 300_000]) {
     assert.ok(sent.equals(Buffer.from(await response.arrayBuffer())));
   });
 }
+
+test("a wrapped fetch may return its body as a Node.js stream, as node-fetch does", async (t) => {
+  const withNodeStream = async (url, init) => {
+    const { status, headers, body } = await fetch(url, init);
+    const stream = Readable.fromWeb(body);
+    return { status, headers, body: stream, arrayBuffer: () => arrayBuffer(stream) };
+  };
+  const { call } = await setUp(t, (response) => response.end('{"é":1}'), { fetch: withNodeStream });
+  assert.deepEqual(await (await call("")).json(), { é: 1 });
+});
 
 test("the body of a Request or a stream is sent again in a retry", async (t) => {
   const { call, endpoint, seen } = await setUp(t, (response, count) => response.writeHead(count % 2 ? 500 : 200).end());
