@@ -1,38 +1,61 @@
-// What axe has against a page. Contrast is most of its work, so that is judged once for each combination of colours:
-// `judged` holds those that were found good, and what is returned adds to them.
+// Returns axe's violations on a page. Contrast is most of its work, so each combination of colours is only checked once:
+// `judged` has those without a violation, and the second result adds to them.
 async ({ rules, judged }) => {
   const known = new Set(judged);
-  const under = new WeakMap();
+  const backgrounds = new WeakMap();
 
-  // The colours behind an element: every ancestor's that can be seen through the ones above it.
-  function ground(element) {
-    if (!element) return "";
-    if (!under.has(element)) {
+  // `all` lists the backgrounds of an element and its ancestors. `visible` ends at the first one that hides the others.
+  function background(element) {
+    if (!element) return { all: "", visible: "", isFaded: false };
+    if (!backgrounds.has(element)) {
       const { backgroundColor, backgroundImage, opacity } = getComputedStyle(element);
       const own = [backgroundColor, backgroundImage, opacity].join(" ");
-      under.set(element, own === "rgba(0, 0, 0, 0) none 1" ? ground(element.parentElement) : `${own} / ${ground(element.parentElement)}`);
+      let found = background(element.parentElement);
+      if (own !== "rgba(0, 0, 0, 0) none 1") {
+        const isFaded = found.isFaded || opacity !== "1";
+        const isOpaque = !isFaded && !/^rgba|\//.test(backgroundColor);
+        const all = `${own} / ${found.all}`;
+        found = { all, isFaded, visible: isOpaque ? own : isFaded ? all : `${own} / ${found.visible}` };
+      }
+      backgrounds.set(element, found);
     }
-    return under.get(element);
+    return backgrounds.get(element);
   }
 
-  const fresh = new Map();
+  // A contrast that passed holds for all text of the same size class. If axe couldn't decide, other looks are tried.
+  const looks = new Map();
+  const contrasts = new Map();
   for (const element of document.body.querySelectorAll("*")) {
     const hasText = element.value || [...element.childNodes].some((each) => each.nodeType === Node.TEXT_NODE && each.data.trim());
     if (!hasText || !element.checkVisibility({ visibilityProperty: true })) continue;
     const { color, fontSize, fontWeight } = getComputedStyle(element);
-    const look = [color, fontSize, fontWeight, ground(element)].join(" ");
-    if (!known.has(look) && !fresh.has(look)) fresh.set(look, element);
+    const { all, visible } = background(element);
+    const look = [color, fontSize, fontWeight, all].join(" ");
+    const contrast = parseFloat(fontSize) < 18 ? `${color} small ${visible}` : look;
+    if (known.has(contrast) || known.has(look) || looks.has(look)) continue;
+    looks.set(look, element);
+    contrasts.set(element, contrast);
   }
+  if (!looks.size && !rules.length) return [[], []];
 
-  // By default axe also parses all stylesheets again, which only its experimental rules need.
-  const preload = { assets: ["media"] };
-  const found = [];
-  const run = async (context, runOnly) => {
-    const { violations } = await axe.run(context, { runOnly, preload, resultTypes: ["violations"], rules: { "color-contrast": { enabled: runOnly.type === "rule" } } });
-    found.push(...violations.map((each) => `${each.id}: ${each.nodes[0].html.slice(0, 120)}`));
-  };
-  if (fresh.size) await run({ include: [...fresh.values()] }, { type: "rule", values: ["color-contrast"] });
-  const good = found.length ? [] : [...fresh.keys()];
-  if (rules.length) await run(document, { type: "tag", values: rules });
-  return [found, good];
+  // One run for both, because each run first builds a model of the whole page.
+  for (const element of looks.values()) element.toggleAttribute("data-check-contrast", true);
+  axe.configure({ rules: [{ id: "color-contrast", selector: "[data-check-contrast]" }] });
+  const { violations, passes } = await axe.run(document, {
+    runOnly: rules.length ? { type: "tag", values: rules } : { type: "rule", values: ["color-contrast"] },
+    // By default axe also parses all stylesheets again, which only its experimental rules need.
+    preload: { assets: ["media"] },
+    reporter: (results, _, done) => done(summary(results)),
+  });
+  for (const element of looks.values()) element.removeAttribute("data-check-contrast");
+  return [violations, violations.length ? [] : [...looks.keys(), ...passes.map((each) => contrasts.get(each))]];
+
+  // The usual reporters describe every element that passed.
+  function summary(results) {
+    const failed = results.filter((rule) => rule.violations.length);
+    return {
+      violations: failed.map((rule) => `${rule.id}: ${rule.violations[0].node.element.outerHTML.slice(0, 120)}`),
+      passes: results.find((rule) => rule.id === "color-contrast").passes.map((each) => each.node.element),
+    };
+  }
 }

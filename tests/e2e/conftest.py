@@ -36,11 +36,9 @@ FEWER_PROCESSES = (
 RULES = ["wcag2a", "wcag2aa", "wcag21a", "wcag21aa", "wcag22aa"]
 
 
-@pytest.fixture(scope="module")
+@pytest.fixture(scope="package")
 def browser() -> Iterator[Browser]:
-    """A browser per module. While it is open, its event loop runs in this thread, so no other browser can
-    be started.
-    """
+    """A browser for this package's tests. While it is open, no other event loop can run in this thread."""
     path = testing.browser()
     if path is None:
         reason = "no browser: set CHROME or install chromium"
