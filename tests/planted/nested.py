@@ -1,7 +1,7 @@
 """Runs pytest repeatedly, each time in a fork of this process: `python -m tests.planted.nested`.
 
-All modules that every run needs, except the project's own, are already imported here. Each line of JSON on the input
-starts a run, and the output is a line with its exit code.
+The libraries, and packages in which no bug is planted, are already imported here. Each line of JSON on the input starts
+a run, and the output is a line with its exit code.
 """
 
 import gc
@@ -34,6 +34,7 @@ READ_ALREADY = (
 ALSO_READ = (
     *("amqp", "boto3", "confluent_kafka", "cryptography.hazmat.primitives.asymmetric.ed25519", "django.contrib.admin"),
     *("django.db.migrations", "httpx", "hypothesis.strategies", "nats", "pika", "pydantic.main", "requests"),
+    *("registry.dialects", "registry.diff", "registry.exporters", "registry.importers", "registry.rules"),
 )
 
 

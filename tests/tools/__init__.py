@@ -1,10 +1,12 @@
 """Tools of other projects, which read what the registry writes."""
 
+import atexit
 import json
 import os
 import shutil
 import subprocess
 from dataclasses import dataclass
+from functools import cache
 from pathlib import Path
 from typing import Any
 
@@ -23,8 +25,22 @@ class Parsed:
 
 def mermaid(texts: dict[str, str]) -> dict[str, Parsed]:
     """Parse each text with Mermaid's own parser. Skip the test if it isn't installed."""
-    answers = _answer("mermaid", "mermaid.mjs", texts)
+    parser = _mermaid_parser()
+    assert parser.stdin and parser.stdout
+    print(json.dumps(texts), file=parser.stdin, flush=True)
+    line = parser.stdout.readline()
+    assert line, "Mermaid's parser has ended"
+    answers = json.loads(line)
     return {name: Parsed(each["problem"], tuple(each["texts"])) for name, each in answers.items()}
+
+
+@cache
+def _mermaid_parser() -> "subprocess.Popen[str]":
+    """Start one parser for all tests of this process, because it takes seconds to load. It ends with its input."""
+    command = [_node("mermaid"), "mermaid.mjs"]
+    parser = subprocess.Popen(command, cwd=HERE, stdin=subprocess.PIPE, stdout=subprocess.PIPE, encoding="utf-8")
+    atexit.register(parser.communicate, timeout=10)
+    return parser
 
 
 def cloud_config(options: dict[str, Any]) -> dict[str, Any]:

@@ -1,4 +1,5 @@
-// Reads {"name": "Mermaid text", …}. Answers for each what Mermaid's own parser complains of, and the texts it read.
+// Reads lines of {"name": "Mermaid text", …}. Answers for each what Mermaid's own parser complains of, and the texts it read.
+import { createInterface } from "node:readline";
 import { JSDOM } from "jsdom";
 
 const { window } = new JSDOM("<!doctype html>");
@@ -34,8 +35,8 @@ async function read(text) {
   }
 }
 
-const chunks = [];
-for await (const chunk of process.stdin) chunks.push(chunk);
-const answers = {};
-for (const [name, text] of Object.entries(JSON.parse(Buffer.concat(chunks).toString()))) answers[name] = await read(text);
-process.stdout.write(JSON.stringify(answers));
+for await (const line of createInterface({ input: process.stdin })) {
+  const answers = {};
+  for (const [name, text] of Object.entries(JSON.parse(line))) answers[name] = await read(text);
+  process.stdout.write(`${JSON.stringify(answers)}\n`);
+}

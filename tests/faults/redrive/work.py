@@ -31,7 +31,7 @@ TABLES = """
 CREATE TABLE effects (wire_id text, body bytea, number bigserial);
 CREATE TABLE arrivals (wire_id text, attempt text, UNIQUE (wire_id, attempt));
 """
-IDLE_S = 0.25
+IDLE_S = 0.5
 AT_ONCE = 300
 """The number of messages collected at once. It is small, so that workers take turns."""
 
@@ -45,7 +45,7 @@ def work(number: int, source: int) -> None:
                 time.sleep(IDLE_S)
         except (OperationalError, InterfaceError, BrokerError):
             connection.close()
-            time.sleep(0.05)
+            time.sleep(IDLE_S)
         except Exception:
             print(f"{SURPRISE}worker {number}:\n{traceback.format_exc()}", flush=True)
             connection.close()

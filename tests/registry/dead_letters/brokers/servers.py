@@ -127,6 +127,7 @@ class RabbitMQ:
             f"log.console = true\nmax_message_size = {MAX_BYTES}\n"
         )
         environment = {
+            "ERL_CRASH_DUMP_SECONDS": "0",
             "ERL_EPMD_ADDRESS": "127.0.0.1",
             "ERL_EPMD_PORT": str(self.names),
             "HOME": self.inside(self.home),
@@ -227,7 +228,7 @@ group.initial.rebalance.delay.ms=0
 
 def java(*command: str) -> list[str]:
     """Return the command that runs a Java program with Kafka's classes."""
-    return ["java", "-Xmx384m", "-XX:TieredStopAtLevel=1", "-cp", f"{KAFKA}/jars/*", *command]
+    return ["java", "-Xmx384m", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-cp", f"{KAFKA}/jars/*", *command]
 
 
 @contextmanager

@@ -6,7 +6,6 @@ import sys
 import time
 from collections.abc import Callable, Iterator
 from contextlib import suppress
-from pathlib import Path
 from typing import Any
 
 import pika
@@ -43,6 +42,17 @@ def classic(urls: dict[object, str]) -> Iterator[ClassicWorld]:
     world = ClassicWorld(urls[servers.rabbitmq])
     yield world
     world.close()
+
+
+@pytest.fixture(scope="module")
+def server(tmp_path_factory: pytest.TempPathFactory) -> Iterator[servers.RabbitMQ]:
+    """A separate server for tests that kill it and start it again."""
+    own = servers.RabbitMQ(tmp_path_factory.mktemp("rabbitmq"))
+    try:
+        own.start()
+        yield own
+    finally:
+        own.stop()
 
 
 Custody = Callable[[World], tuple[DeadLetterSource, Place]]
@@ -188,28 +198,23 @@ def test_twins_are_known_again_by_the_company_they_keep(
 
 
 def test_twins_are_known_again_where_their_broker_hands_out_others_first(
-    tmp_path: Path, custody: Custody, monkeypatch: pytest.MonkeyPatch
+    server: servers.RabbitMQ, custody: Custody, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """After a restart, a quorum queue first delivers the messages behind those that a killed reader held."""
     monkeypatch.setattr(collecting, "BATCH", 6)
-    server = servers.RabbitMQ(tmp_path)
-    try:
-        server.start()
-        quorum = QuorumWorld(server.url)
-        source, place = custody(quorum)
-        quorum.put(place, *[each for n in range(9) for each in ((b"named", (), None, f"id-{n}"), TWIN)])
-        quorum.close()
-        # RabbitMQ only remembers the queue after it has saved its list of queues.
-        time.sleep(WRITTEN_DOWN_S)
-        die(source, "kept", then=server.kill)
-        server.start()
-        assert harvested(source) == 18
-        quorum = QuorumWorld(server.url)
-        eventually(lambda: quorum.state(place) == 0)
-        assert is_settled(quorum, place, source)
-        quorum.close()
-    finally:
-        server.stop()
+    quorum = QuorumWorld(server.url)
+    source, place = custody(quorum)
+    quorum.put(place, *[each for n in range(9) for each in ((b"named", (), None, f"id-{n}"), TWIN)])
+    quorum.close()
+    # RabbitMQ only remembers the queue after it has saved its list of queues.
+    time.sleep(WRITTEN_DOWN_S)
+    die(source, "kept", then=server.kill)
+    server.start()
+    assert harvested(source) == 18
+    quorum = QuorumWorld(server.url)
+    eventually(lambda: quorum.state(place) == 0)
+    assert is_settled(quorum, place, source)
+    quorum.close()
 
 
 @pytest.mark.parametrize("death", DEATHS)
@@ -225,31 +230,26 @@ def test_letters_with_an_id_are_taken_once_out_of_a_classic_queue_too(
 
 
 def test_what_a_classic_queue_gives_back_though_it_was_acknowledged_is_known_by_its_id(
-    tmp_path: Path, custody: Custody
+    server: servers.RabbitMQ, custody: Custody
 ) -> None:
     """If the broker is killed right after an acknowledgement, it hasn't saved it yet. It then delivers the message
     again as if it were new.
     """
-    server = servers.RabbitMQ(tmp_path)
     messages: list[Message] = [(b"1", (), None, f"id-{n}") for n in range(300)]
-    try:
+    classic = ClassicWorld(server.url)
+    source, place = custody(classic)
+    back, tries = 0, 0
+    while not back:
+        assert (tries := tries + 1) < 6, "it always wrote it down in time: nothing came back, so nothing was tried"
+        classic.put(place, *messages)
+        classic.close()
+        die(source, "settled", then=server.kill)
         server.start()
         classic = ClassicWorld(server.url)
-        source, place = custody(classic)
-        back, tries = 0, 0
-        while not back:
-            assert (tries := tries + 1) < 6, "it always wrote it down in time: nothing came back, so nothing was tried"
-            classic.put(place, *messages)
-            classic.close()
-            die(source, "settled", then=server.kill)
-            server.start()
-            classic = ClassicWorld(server.url)
-            back = classic.state(place)
-        assert harvested(source) == 300
-        eventually(lambda: classic.state(place) == 0)
-        classic.close()
-    finally:
-        server.stop()
+        back = classic.state(place)
+    assert harvested(source) == 300
+    eventually(lambda: classic.state(place) == 0)
+    classic.close()
 
 
 def test_twins_in_a_classic_queue_are_never_lost_but_may_come_twice(classic: ClassicWorld, custody: Custody) -> None:
