@@ -39,6 +39,11 @@ def pytest_load_initial_conftests(early_config: pytest.Config, args: list[str]) 
     yield
 
 
+def pytest_collection() -> None:
+    """Collect no garbage while modules are imported, because they leave hardly any."""
+    gc.set_threshold(0)
+
+
 def pytest_collection_finish() -> None:
     """Exclude imported modules from garbage collection, because they are needed until the end."""
     # pact-python wraps every import statement twice, to warn of a style of importing it.

@@ -90,7 +90,7 @@ def migrate(where: dict[str, Any], database: str) -> None:
     environment = os.environ | {"DATABASE_URL": database_url(where | {"dbname": database}), "MODE": "test"}
     for command in (["migrate", "-v0"], ["grant_app_role", "--role", APP_ROLE]):
         done = subprocess.run(
-            [sys.executable, "manage.py", *command],
+            [sys.executable, "manage.py", *command, "--skip-checks"],
             cwd=PROJECT,
             env=environment,
             stdout=subprocess.PIPE,
