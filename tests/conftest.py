@@ -31,15 +31,20 @@ def pytest_configure(config: pytest.Config) -> None:
 
 @pytest.fixture(scope="session")
 def django_db_setup(django_test_environment: None, django_db_blocker: DjangoDbBlocker) -> Iterator[None]:
-    """Give each process a clone of the migrated template database. Tests connect with the same role as the product."""
+    """Give each process a clone of the migrated template database. Tests connect with the same role as the product.
+
+    They take connections from a pool like the web processes, because PostgreSQL starts each new one with empty caches.
+    """
     name = f"test_{os.getpid()}"
     settings_dict = connection.settings_dict
     with template_database.clone(os.environ["DATABASE_URL"], name):
         settings_dict["NAME"] = name
         settings_dict["OPTIONS"]["options"] = f"-c role={template_database.APP_ROLE}"
+        settings_dict["OPTIONS"]["pool"] = {"min_size": 1, "max_size": 50}
+        settings_dict["CONN_MAX_AGE"] = 0
         yield
         with django_db_blocker.unblock():
-            connection.close()
+            database.disconnect()
 
 
 @pytest.fixture(scope="session", autouse=True)
@@ -74,7 +79,8 @@ def made(request: pytest.FixtureRequest, db: None, design_document: dict[str, An
         if step in request.fixturenames:
             farthest = step
     within_s = states.RECENT_S if "just_now" in request.fixturenames else states.STALE_AFTER_S
-    return states.restore(farthest, design_document, within_s=within_s) if farthest else {}
+    further = next(filter(None, (states.FURTHER.get(each[-1].func) for each in definitions.values())), None)
+    return states.restore(farthest, design_document, within_s=within_s, further=further) if farthest else {}
 
 
 @pytest.fixture

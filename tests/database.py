@@ -4,6 +4,7 @@ import threading
 import time
 from collections.abc import Iterator
 from contextlib import contextmanager
+from functools import cache
 from typing import Any
 
 import psycopg
@@ -44,6 +45,12 @@ def _url(*names: str) -> str:
     return template_database.database_url({name: wanted[name] for name in names if name in wanted})
 
 
+def disconnect() -> None:
+    """Close this thread's connection and those in the pool."""
+    connection.close()
+    connection.close_pool()  # type: ignore[attr-defined]
+
+
 def become_owner() -> None:
     """Use the rights of the tables' owner until the transaction ends. Triggers still apply."""
     with connection.cursor() as cursor:
@@ -74,6 +81,7 @@ def owner() -> psycopg.Connection:
     return psycopg.connect(**wanted, autocommit=True)
 
 
+@cache
 def tables() -> list[str]:
     """Return all tables that tests write to."""
     return [each for each in connection.introspection.table_names() if each not in KEPT]

@@ -2,6 +2,7 @@
 its rows.
 """
 
+import inspect
 import io
 import json
 import pickle
@@ -11,6 +12,7 @@ from dataclasses import dataclass
 from functools import cache
 from typing import Any
 
+import pytest
 from django.conf import settings
 from django.core.management import call_command
 from redis import Redis
@@ -66,6 +68,29 @@ STEPS: dict[str, Callable[[Made], Any]] = {
 """The steps in order. Each one uses the results of the previous ones."""
 NEEDS = {"catalog": ("ada", "cora", "paul", "ivy"), "integration": ("ann",), "approved": ("zoe",)}
 """The users that each step requires."""
+FURTHER: dict[Callable[..., Any], Callable[..., Any]] = {}
+"""The function of each fixture from `shared_fixture`, with the function that creates its value."""
+
+
+def shared_fixture(make: Callable[..., Any]) -> Any:
+    """Return a fixture whose rows are stored and restored together with those of the steps that it requests.
+
+    It may request steps, their users and `sign`, and must only change the database. If a test has several such fixtures
+    or overrides a step, the others run as usual.
+    """
+
+    def fixture(made: Made, **needed: Any) -> Any:
+        return made[make.__name__] if make.__name__ in made else make(**needed)
+
+    vars(fixture)["__signature__"] = inspect.Signature(
+        [inspect.Parameter(name, inspect.Parameter.KEYWORD_ONLY) for name in ("made", *parameters(make))]
+    )
+    FURTHER[fixture] = make
+    return pytest.fixture(fixture, name=make.__name__)
+
+
+def parameters(function: Callable[..., Any]) -> list[str]:
+    return list(inspect.signature(function).parameters)
 
 
 RECENT_S = 20
@@ -82,7 +107,7 @@ class State:
 
 
 _demo: dict[str, database.Rows] = {}
-_kept: dict[tuple[str, str], State] = {}
+_kept: dict[object, State] = {}
 
 
 @cache
@@ -98,14 +123,17 @@ def forget_caches() -> None:
         client.delete(*keys)
 
 
-def build(farthest: str, document: dict[str, Any]) -> Made:
-    """Run all steps up to this one, using the services."""
+def build(farthest: str, document: dict[str, Any], further: Callable[..., Any] | None = None) -> Made:
+    """Run all steps up to this one, using the services. Then run `further`, if these steps are all that it needs."""
     made: Made = {"design_document": document}
     for step, make in STEPS.items():
         made |= {username: person(username) for username in NEEDS.get(step, ())}
         made[step] = make(made)
         if step == farthest:
             break
+    known = made | ({"sign": signer(made), "just_now": None} if "approved" in made else {})
+    if further and known.keys() >= set(parameters(further)):
+        made[further.__name__] = further(**{name: known[name] for name in parameters(further)})
     return made
 
 
@@ -118,18 +146,24 @@ def restore_demo() -> None:
         _demo["rows"] = database.copied_rows()
 
 
-def restore(farthest: str, document: dict[str, Any], *, within_s: float = STALE_AFTER_S) -> Made:
+def restore(
+    farthest: str,
+    document: dict[str, Any],
+    *,
+    within_s: float = STALE_AFTER_S,
+    further: Callable[..., Any] | None = None,
+) -> Made:
     """Return the same as `build`, from stored rows that are at most `within_s` old. Does nothing if the database
     already has data.
     """
     if Event.objects.exists() or Person.objects.exists():
         return {}
     forget_caches()
-    key = (farthest, json.dumps(document, sort_keys=True))
+    key = (farthest, json.dumps(document, sort_keys=True), further)
     state = _kept.get(key)
     if not state or state.at < time.monotonic() - within_s:
         at = time.monotonic()
-        made = build(farthest, document)
+        made = build(farthest, document, further)
         _kept[key] = State(database.copied_rows(), pickle.dumps(made), at)
         return made
     database.put_back(state.rows)

@@ -7,7 +7,9 @@ from typing import Any
 import pytest
 from django.db import connection
 
+from registry.models import Integration, Person, Revision
 from registry.services.audit import events
+from registry.services.authoring import revisions
 from tests import database, landscape, states
 
 ALWAYS_NEW = re.compile(
@@ -32,15 +34,20 @@ def without_keys(row: str) -> dict[str, Any]:
     return {name: value for name, value in json.loads(row).items() if name != "id" and not name.endswith("_id")}
 
 
-@pytest.mark.parametrize("farthest", states.STEPS)
-def test_a_restored_state_equals_a_newly_built_one(db: None, farthest: str) -> None:
+def next_draft(approved: Integration, ann: Person) -> Revision:
+    return revisions.start_draft(approved, by=ann)
+
+
+@pytest.mark.parametrize(("farthest", "further"), [*((each, None) for each in states.STEPS), ("approved", next_draft)])
+def test_a_restored_state_equals_a_newly_built_one(db: None, farthest: str, further: Any) -> None:
     document = landscape.document()
-    built = states.build(farthest, document)
+    built = states.build(farthest, document, further)
+    assert ("next_draft" in built) == bool(further)
     expected = told()
     database.empty()
-    states.restore(farthest, document)
+    states.restore(farthest, document, further=further)
     database.empty()
-    restored = states.restore(farthest, document)
+    restored = states.restore(farthest, document, further=further)
     assert told() == expected
     assert events.verify().is_whole
     assert {name: str(value) for name, value in restored.items()} == {name: str(value) for name, value in built.items()}

@@ -11,6 +11,7 @@ from registry.services.authoring import revisions
 from registry.services.catalogue import entries as catalogs
 from tests.api.checked import CheckedClient
 from tests.landscape import Catalog
+from tests.states import shared_fixture
 
 Speak = Callable[[Person], CheckedClient]
 Issue = Callable[..., tuple[Token, str]]
@@ -74,7 +75,7 @@ def nobody(db: None) -> CheckedClient:
     return CheckedClient()
 
 
-@pytest.fixture
+@shared_fixture
 def next_draft(approved: Integration, ann: Person) -> Revision:
     """The draft 1.1 of an integration whose version 1.0 is in force."""
     return revisions.start_draft(approved, by=ann)

@@ -12,6 +12,7 @@ from registry.services.live import releases
 from registry.services.review import reviews, submitting
 from tests import landscape
 from tests.console.browsing import form, text
+from tests.states import shared_fixture
 from tests.wording import wording
 
 BASE = "/integrations/orders-to-payments"
@@ -25,7 +26,7 @@ def by_ann(client: Client, ann: Person) -> Client:
     return client
 
 
-@pytest.fixture
+@shared_fixture
 def second(just_now: None, approved: Integration, ann: Person, sign: Signs) -> Integration:
     """An integration with 1.1 in force, whose first review round was withdrawn after ann had signed."""
     draft = revisions.start_draft(approved, by=ann)

@@ -67,16 +67,16 @@ def test_filters_by_what_stands_beside_the_record(by_ann: Client, feeds: list[In
     assert {query: names(by_ann.get(f"{LIST}?{query}")) for query in asked} == asked
 
 
-@pytest.mark.parametrize("order", ["criticality", "findings", "created", "updated", "name"])
-def test_every_order_is_walked_forth_and_back(by_ann: Client, ann: Person, order: str) -> None:
+def test_every_order_is_walked_forth_and_back(by_ann: Client, ann: Person) -> None:
     for number in range(53):
         integrations.create(name=f"Feed {number:02}", slug=f"feed-{number}", by=ann)
-    for way in (order, f"-{order}"):
+    orders = ("criticality", "findings", "created", "updated", "name")
+    for way in (sign + order for order in orders for sign in ("", "-")):
         first = by_ann.get(LIST, {"order": way})
         second = by_ann.get(LIST, {"order": way, "cursor": first.context["page"].next})
         back = by_ann.get(LIST, {"order": way, "cursor": second.context["page"].previous})
-        assert len({*names(first), *names(second)}) == 53
-        assert names(back) == names(first)
+        assert len({*names(first), *names(second)}) == 53, way
+        assert names(back) == names(first), way
 
 
 def test_the_columns_are_those_the_address_names(by_ann: Client, feeds: list[Integration]) -> None:

@@ -16,6 +16,7 @@ from registry.services.live.instances import Breaker, Counters, Refused, Reporte
 from tests import landscape
 from tests.console.browsing import form, text
 from tests.registry.services.live.test_overrides import PATCH, approve_next
+from tests.states import shared_fixture
 from tests.wording import wording
 
 SLUG = "orders-to-payments"
@@ -55,8 +56,8 @@ def said(approved: Integration, catalog: landscape.Catalog) -> Any:
     return report
 
 
-@pytest.fixture
-def second(approved: Integration, ann: Person, sign: Any) -> Revision:
+@shared_fixture
+def second(just_now: None, approved: Integration, ann: Person, sign: Any) -> Revision:
     """Version 1.1, which every environment serves as release 2."""
     approve_next(approved, ann, sign, lambda policy: policy["timeouts"].update(total_ms=9_000))
     return Revision.objects.get(integration=approved, major=1, minor=1)

@@ -14,6 +14,7 @@ from registry.models import Event, Integration, Person, Release, Revision
 from registry.search import finder, question
 from registry.services.authoring import integrations, lifecycle, revisions
 from tests import landscape
+from tests.states import shared_fixture
 from tests.wording import wording
 
 LEDGER = landscape.document(
@@ -38,7 +39,7 @@ LEDGER = landscape.document(
 )
 
 
-@pytest.fixture
+@shared_fixture
 def ledger(integration: Integration, ann: Person) -> Integration:
     """A second integration, which uses events."""
     return integrations.create(name="Payments to ledger", slug="payments-to-ledger", document=LEDGER, by=ann)

@@ -32,7 +32,7 @@ def copied() -> Iterator[Callable[[], None]]:
         subprocess.run(fill, check=True, capture_output=True, input=kept.stdout, env=server_environment())
 
     def move(name: str) -> None:
-        connection.close()
+        database.disconnect()
         connection.settings_dict["NAME"] = name
 
     yield restore

@@ -11,6 +11,7 @@ from registry.record import documents, upgrades
 from registry.services.authoring import lifecycle, revisions
 from registry.services.review import reviews, submitting
 from tests import landscape
+from tests.states import shared_fixture
 
 Signs = Callable[..., None]
 RENAMED = {"overview": {"purpose": "Something else."}, "sla": {"rto": "PT4H"}}
@@ -28,7 +29,7 @@ def drafted(integration: Integration, *, by: Person, **sections: Any) -> Revisio
     return revisions.save(draft, landscape.document(**sections), by=by, if_match=draft.etag)
 
 
-@pytest.fixture
+@shared_fixture
 def second(approved: Integration, ann: Person, sign: Signs) -> Integration:
     """An integration with 1.1 in force, whose content differs from 1.0."""
     draft = drafted(approved, by=ann, overview=landscape.DOCUMENT["overview"] | {"purpose": "Something else."})

@@ -18,12 +18,13 @@ from tests.console.browsing import browse, text
 from tests.fleet import SLUG, Fleet
 from tests.registry.services.live import test_safeguard
 from tests.registry.services.live.test_overrides import PATCH, approve_next
+from tests.states import shared_fixture
 
 pytestmark = pytest.mark.long
 
 
-@pytest.fixture
-def fleet(approved: Integration, ann: Person, zoe: Person, sign: Any) -> Fleet:
+@shared_fixture
+def fleet(just_now: None, approved: Integration, ann: Person, zoe: Person, sign: Any) -> Fleet:
     approve_next(approved, ann, sign, lambda policy: policy["timeouts"].update(total_ms=9_000))
     return Fleet(zoe)
 

@@ -15,6 +15,7 @@ from registry.services.monitoring.alerts import Reported
 from registry.services.review import submitting
 from tests import landscape
 from tests.console.browsing import browse, text
+from tests.states import shared_fixture
 
 AGREED = pytest.mark.parametrize("agreed", [True], ids=["agreed"])
 
@@ -30,8 +31,8 @@ def design_document(agreed: bool) -> dict[str, Any]:
     return landscape.document(monitoring={"roll_back_on_alert": agreed})
 
 
-@pytest.fixture
-def second(approved: Integration, ann: Person, sign: landscape.Signs) -> Integration:
+@shared_fixture
+def second(just_now: None, approved: Integration, ann: Person, sign: landscape.Signs) -> Integration:
     """The integration, which now serves version 1.1."""
     draft = revisions.start_draft(approved, by=ann)
     draft = revisions.save_section(draft, "sla", {"rto": "PT4H"}, by=ann, if_match=draft.etag)
