@@ -31,9 +31,7 @@ def links(page: Any) -> list[str]:
 def test_what_was_found_is_grouped_marked_and_linked(approved: Integration, by_ann: Client) -> None:
     page = by_ann.get(reverse("search"), {"q": "create"})
     assert links(page) == ["/integrations/orders-to-payments/#contract-1-operation-1"]
-    assert "Operations 1 POST /payments Orders to payments › Contracts › payments-api Name: create -payment" in text(
-        page
-    )
+    assert wording("operations-1-post-payments-orders") in text(page)
     assert "<mark>create</mark>-payment" in page.content.decode()
 
 
@@ -111,7 +109,7 @@ def test_typing_in_the_page_answers_only_what_was_found(approved: Integration, b
 @pytest.mark.parametrize(
     ("asked", "told"),
     [
-        ("", "also finds payments-api and createPayment"),
+        ("", wording("also-finds-payments-api-and")),
         ("💥", wording("nothing-is-asked-yet")),
         ("zzqqxx", wording("nothing-found-every-word-must")),
         ("zzqqxx in:errors", wording("try-fewer-words-or-a-part")),

@@ -20,6 +20,7 @@ from psycopg import sql
 from server import template_database
 from server.embedded import postgres_bin
 from server.places import PROJECT
+from tests.wording import wording
 
 SIGNED_BY = "8a88e3dd7409f195fd52db2d3cba5d72ca6709bf1d94121bf3748801b40f6f5c"
 """The public key that signed these databases. It is used for nothing else."""
@@ -90,7 +91,7 @@ def manage(database_url, *arguments):
 @pytest.mark.parametrize("restored", FORMATS, ids=lambda path: f"format {path.name.split('.')[0]}", indirect=True)
 def test_a_database_of_an_older_version_opens_with_all_its_proofs(restored):
     told = manage(restored, "shell", "--no-imports", "-c", PROVE_AND_OPEN)
-    assert "unchanged since they were signed" in told
+    assert wording("unchanged-since-they-were-signed") in told
     assert "26 events in 2 chains" in told
     assert "all pages open" in told
 

@@ -156,15 +156,15 @@ def consequences(new: dict[str, Any]) -> list[str]:
 
 def test_more_retries_are_said_in_time_and_calls() -> None:
     assert consequences(changed("contracts", 0, "policy", "retry", "max_retries", to=3)) == [
-        "payments-api: worst-case time per call 2.2 s → 4.6 s (× 2.1)",
-        "payments-api: calls to the provider at worst 2 → 4 (× 2)",
-        "payments-api: calls per minute at worst 1,200 → 2,400 (× 2)",
+        f"payments-api: {wording('worst-case-time-per-call')} 2.2 s → 4.6 s (× 2.1)",
+        f"payments-api: {wording('calls-to-the-provider-at-worst')} 2 → 4 (× 2)",
+        f"payments-api: {wording('calls-per-minute-at-worst')} 1,200 → 2,400 (× 2)",
     ]
 
 
 def test_long_times_are_said_in_words() -> None:
     new = changed("contracts", 0, "policy", "retry", "attempt_timeout_ms", to=3_600_000)
-    assert consequences(new)[0] == "payments-api: worst-case time per call 2.2 s → 2 hours (× 3,273)"
+    assert consequences(new)[0] == f"payments-api: {wording('worst-case-time-per-call')} 2.2 s → 2 hours (× 3,273)"
 
 
 def test_a_lost_idempotency_key_is_said_in_words() -> None:
@@ -176,8 +176,8 @@ def test_limits_and_the_breaker_are_said_in_numbers() -> None:
     new["contracts"][0]["policy"]["circuit_breaker"]["open_seconds"] = 10
     assert consequences(new) == [
         wording("payments-api-the-breaker-stays"),
-        "payments-api: calls allowed per minute 600 → 300 (−50 %)",
-        "payments-api: calls per minute at worst 1,200 → 600 (−50 %)",
+        f"payments-api: {wording('calls-allowed-per-minute')} 600 → 300 (−50 %)",
+        f"payments-api: {wording('calls-per-minute-at-worst')} 1,200 → 600 (−50 %)",
     ]
 
 
@@ -215,9 +215,9 @@ OPERATION = ("contracts", 0, "operations", 0)
     ("path", "to", "said", "breaking"),
     [
         (("contracts", 0, "definition", "proto"), PROTO.replace("id = 1", "id = 2"),
-         "api: Id.id has the number 2, no longer 1: old bytes are misread", True),
+         wording("api-id-id-has-the"), True),
         (("contracts", 0, "definition", "proto"), PROTO.replace("}", "rpc Put (Id) returns (Id); }", 1),
-         "api: S.Put can now be called", False),
+         wording("api-s-put-can-now"), False),
         (("contracts", 0, "definition", "proto"), PROTO.replace("{ string", "{ /* A name. */ string"), "", False),
         (("contracts", 0, "definition", "proto"), "message {", "", True),
         (("contracts", 0, "definition", "graphql"), "type Query { a: String }",

@@ -37,7 +37,7 @@ def test_a_missing_variable_is_named_with_its_mend() -> None:
 
 def test_a_file_that_cannot_be_read_is_named(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("THING_FILE", "/nowhere/secret")
-    with pytest.raises(BadEnvironment, match="THING_FILE names /nowhere/secret, which cannot be read: No such file"):
+    with pytest.raises(BadEnvironment, match=wording.pattern("thing-file-names-nowhere-secret")):
         env("THING")
 
 
@@ -49,7 +49,7 @@ def test_flags_are_read_in_plain_words(monkeypatch: pytest.MonkeyPatch, text: st
 
 def test_a_flag_that_is_neither_is_refused(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("THING", "maybe")
-    with pytest.raises(BadEnvironment, match="THING is 'maybe'; write 1 or 0"):
+    with pytest.raises(BadEnvironment, match=wording.pattern("thing-is-maybe-write-1")):
         flag("THING", default=True)
 
 

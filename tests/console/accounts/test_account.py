@@ -36,7 +36,7 @@ def test_a_wrong_sign_in_says_what_to_do(client: Client, ann: Person, name: str,
     answer = client.post("/sign-in/", {"username": name, "password": password})
     assert answer.status_code == 200
     page = answer.content.decode()
-    assert "Wrong user name or password" in page or "This field is required" in page
+    assert wording("wrong-user-name-or-password") in page or "This field is required" in page
 
 
 @pytest.mark.parametrize("theme", ["light", "dark"])

@@ -123,7 +123,7 @@ def test_values_that_cannot_be_kept_hold_nothing_else_back(
     typed = form(browser, CONTRACTS) | wrong | {"contracts.0.policy.retry.base_delay_ms": "250"}
     answer = autosave(browser, CONTRACTS, typed)
     assert (answer["state"], answer["said"]) == ("problems", wording("2-values-cannot-be-kept-as"))
-    assert "Max retries</strong> is not a whole number" in answer["parts"]
+    assert f"Max retries</strong> {wording('is-not-a-whole-number')}" in answer["parts"]
     now = saved(integration)
     assert now["contracts"][0]["policy"]["retry"].pop("base_delay_ms") == 250
     before["contracts"][0]["policy"]["retry"].pop("base_delay_ms", None)
@@ -354,7 +354,7 @@ def test_text_is_checked_line_by_line_while_it_is_typed_and_not_saved(
     assert answer["lines"] == {str(first): "problem", str(second): "problem"}
     assert [each.split(" Choose")[0].split(" Write")[0] for each in said(answer)] == [
         wording("line-overview-criticality-is", first=first),
-        f"Line {second} contracts[payments-api].policy.retry.max_retries is not a whole number.",
+        wording("line-contracts-payments-api-policy", second=second),
     ]
     assert saved(integration) == before
 

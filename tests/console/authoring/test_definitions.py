@@ -64,7 +64,7 @@ def read(client: Client) -> str:
 def test_a_proto_source_is_shown_as_methods_and_types(browser: Client, write: Any) -> None:
     write({"protocol": "grpc", "definition": {"proto": PROTO}})
     told = read(browser)
-    assert "Service Stock Keeps the shelves. Method Takes Returns How" in told
+    assert wording("service-stock-keeps-the-shelves") in told
     assert "Reserve Ten minutes. ReserveRequest Reservation One answer" in told
     assert "Watch stream ReserveRequest stream Reservation Both stream" in told
     assert "1 lines map<string, Line >" in told.replace("Line>", "Line >")
@@ -77,7 +77,7 @@ def test_a_proto_source_is_shown_as_methods_and_types(browser: Client, write: An
 
 def test_a_proto_source_that_cannot_be_read_is_shown_as_it_is(browser: Client, write: Any) -> None:
     write({"protocol": "grpc", "definition": {"proto": "message {"}})
-    assert "This source has errors. The findings show where. Source message {" in read(browser)
+    assert wording("this-source-has-errors-the") in read(browser)
 
 
 def test_graphql_is_shown_as_operations_and_types(browser: Client, write: Any) -> None:
@@ -106,7 +106,7 @@ def test_an_exchange_says_what_its_pattern_lets_through(browser: Client, write: 
                   "message_headers": [{"name": "x-region", "value": "eu", "required": True}]}  # fmt: skip
     write({"protocol": "amqp", "definition": definition})
     told = read(browser)
-    assert "order.* matches keys of the form order.<one word> Matches: order.a" in told
+    assert wording("order-matches-keys-of-the") in told
     assert wording("message-header-value-required") in told
 
 
@@ -175,7 +175,7 @@ def test_a_flaw_is_told_beside_the_field_with_a_link_to_its_place(browser: Clien
     form = browsing.form(browser.get(CONTRACTS), "sheet")
     typed = form | {"contracts.0.definition.proto": PROTO.replace("uint32 count", "Uint count")}
     page = browser.post(CONTRACTS, typed | {"check": "1"})
-    said = "Error: Line 9, column 70 : “Uint” is not declared. Declare it, or correct the name. proto-invalid"
+    said = wording("error-line-9-column-70")
     assert said in notes(page)
     assert '<a href="#f-contracts-0-definition-proto" data-at="9:70">Line 9, column 70</a>' in page.content.decode()
 

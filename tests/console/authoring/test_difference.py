@@ -44,11 +44,11 @@ def test_a_draft_is_compared_with_what_it_was_begun_from(drafted: Revision, by_a
     page = by_ann.get(DIFF)
     assert rows(page) == rows(by_ann.get(f"{DIFF}?from=in-force&to=draft"))
     assert rows(page) == [
-        "~ Changed: Purpose Take the customer&#x27;s money once twice when an order is placed.",
+        wording("changed-purpose-take-the-customer"),
         "→ Renamed: payments breaking payments-api → payments",
         "~ Changed: Max retries 2 → 5 × 2.5",
     ]
-    assert "worst-case time per call 6.6 s → 10 s +52 % worse" in text(page)
+    assert wording("worst-case-time-per-call-6") in text(page)
 
 
 def test_the_fields_beside_a_changed_one_can_be_unfolded(drafted: Revision, by_ann: Client) -> None:
@@ -90,7 +90,7 @@ def test_two_rounds_of_one_revision_are_compared(review: Review, ann: Person, by
     draft = Revision.objects.get(pk=review.revision_id)
     draft = revisions.save_section(draft, "sla", {"rto": "PT1H"}, by=ann, if_match=draft.etag)
     page = by_ann.get(f"{DIFF}?from=0.1&to=0.2")
-    assert rows(page) == ["+ Added: RTO (acceptable downtime) 1 hour"]
+    assert rows(page) == [wording("added-rto-acceptable-downtime-1")]
     assert text(page).split("Exports ")[1].startswith("0.1 Withdrawn → 0.2 Draft")
     submitting.submit(draft, by=ann, if_match=draft.etag, change_note="With an RTO")
     assert rows(by_ann.get(f"{DIFF}?from=0.1&to=0.2")) == rows(page)

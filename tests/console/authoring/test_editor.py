@@ -130,7 +130,7 @@ def test_a_pointer_to_nothing_does_no_harm(browser: Client, at: str) -> None:
             wording("holds-a-character-that-cannot-2"),
         ),
         ("operations.0.request_schema", "\x00", wording("request-schema-holds-a")),
-        ("base_urls.0.url", "ftp://x", "URL is not a URL. Start with https://"),
+        ("base_urls.0.url", "ftp://x", wording("url-is-not-a-url")),
     ],
 )
 def test_a_value_that_cannot_be_kept_stands_there_again_with_the_mend(

@@ -45,7 +45,7 @@ def second(just_now: None, approved: Integration, ann: Person, sign: Signs) -> I
 def test_a_revision_tells_its_state_size_rounds_and_where_it_is_served(second: Integration, by_ann: Client) -> None:
     page = text(by_ann.get(HISTORY))
     newest = page[page.index("1.2 Approved in force") :]
-    assert newest.startswith("1.2 Approved in force Compare with 1.0 Approved just now by Ann Archer 1 change")
+    assert newest.startswith(wording("1-2-approved-in-force"))
     assert "A longer RTO Local release 2, served now, since just now Staging release 2" in newest
     assert "Round 1 1.1 Withdrawn Ann Archer, just now Restore… Too short Ann Archer author, void" in newest
     assert "Round 2 Approved Zoe Zimmer, just now Ann Archer author Cora Cole consumer team lead" in newest
@@ -58,7 +58,7 @@ def test_a_release_taken_up_again_is_told(second: Integration, by_ann: Client, z
     environment = second.releases.first().environment  # type: ignore[union-attr]
     releases.publish(first, environment, by=zoe)
     page = text(by_ann.get(HISTORY))
-    assert f"{environment.name} release 3, 2 in all, served now" in page[page.index("1.0 Superseded") :]
+    assert wording("release-3-2-in-all", name=environment.name) in page[page.index("1.0 Superseded") :]
 
 
 def test_a_breaking_change_is_marked(approved: Integration, ann: Person, by_ann: Client) -> None:
@@ -95,7 +95,7 @@ def test_the_history_costs_the_same_however_long_it_is(
 def test_what_restoring_would_do_is_shown_before_it_is_done(second: Integration, by_ann: Client) -> None:
     page = by_ann.get(f"{RESTORE}?from=1.0")
     assert wording("a-draft-is-opened-from-1") in text(page)
-    assert "− Removed: RTO (acceptable downtime) 4 hours" in text(page)
+    assert wording("removed-rto-acceptable-downtime-4") in text(page)
     assert Revision.objects.filter(integration=second).count() == 2
 
 

@@ -167,7 +167,7 @@ def test_a_wrong_ending_or_a_wrong_choice_can_be_corrected(browser: Client) -> N
     wrong = again(browser, page, format="proto")
     assert wrong.status_code == 422
     assert "shop.yaml: line 1, column 1:" in text(wrong)
-    assert "does not start a declaration." in text(wrong)
+    assert wording("does-not-start-a-declaration") in text(wrong)
     assert again(browser, wrong, format="graphql").status_code == 200
 
 

@@ -54,17 +54,14 @@ def test_a_first_row_with_the_columns_names_says_what_goes_where() -> None:
     text = monitoring()
     done = paste(text, f"{ROUTES}.0.target", "Target\tremarks\tCONDITION\nx\tignored\tnew\n")
     assert rows(text)[0] == "new|pagerduty|x|At once"
-    assert done.message == (wording("pasted-1-row-over-what-was"))
+    assert done.message == wording("pasted-1-row-over-what-was")
 
 
 def test_what_is_none_of_the_choices_is_said_and_leaves_the_cell_as_it_was() -> None:
     text = monitoring()
     done = paste(text, f"{ROUTES}.0.channel", "pigeon\nslack\ndrum\nflag\nsmoke")
     assert [each.split("|")[1] for each in rows(text)] == ["pagerduty", "slack", "", "", ""]
-    assert done.message == (
-        "Pasted 5 rows, 3 of them new. Not pasted, because they are not valid choices: “pigeon” in Channel, row 1; "
-        "“drum” in Channel, row 3; “flag” in Channel, row 4 and 1 more."
-    )
+    assert done.message == wording("pasted-5-rows-3-of")
 
 
 def pasted_into(section: str, document: Any, name: str, table: str) -> tuple[Any, str]:

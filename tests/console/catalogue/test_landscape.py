@@ -74,7 +74,7 @@ def test_around_a_system_the_page_says_who_needs_it_directly_and_through_others(
     page = by_ann.get(f"{PAGE}?system=payment-service")
     shown = text(page)
     assert wording("what-depends-on-payment") in shown
-    assert "1 system needs it directly, 1 more through others." in shown
+    assert wording("1-system-needs-it-directly") in shown
     assert "Order Service Orders to payments (proposed)" in shown
     assert "mail-service in 2 steps, through Order Service Orders to mail (proposed)" in shown
     assert 'class="map-place is-focus" data-place="payment-service"' in page.content.decode()
@@ -109,7 +109,7 @@ def test_filters_leave_on_the_map_what_they_ask_for(
         ("", "No map yet"),
         ("?state=active", "Nothing matches"),
         ("?system=nobody", wording("no-design-record-speaks-of-2")),
-        ("?system=%00%3Cb%3E&team=%FF&state=%00", "No design record names “<b>”"),
+        ("?system=%00%3Cb%3E&team=%FF&state=%00", wording("no-design-record-names")),
         ("?system=" + "x" * 5_000, wording("no-design-record-speaks-of")),
     ],
 )

@@ -112,7 +112,7 @@ def test_a_redrive_is_offered_only_where_one_can_be_had(source: DeadLetterSource
     ledger.move(parked, State.PARKED)
     client, address = browse(oncall), reverse("source", args=[source.pk])
     listed = reverse("letters", args=[source.pk])
-    assert "ValueError No open messages. Change state… of all messages of ValueError 0 1" in text(client.get(address))
+    assert wording("valueerror-no-open-messages-change") in text(client.get(address))
     assert "Redrive… messages" not in text(client.get(address))
     letters.letter(source, error_class="ValueError")
     assert "Redrive… messages of ValueError" in text(client.get(address))
@@ -349,7 +349,7 @@ def test_a_group_says_what_the_design_says_or_that_it_says_nothing(source: DeadL
     letters.letter(source, error_class="Teapot", message="HTTP 418")
     ledger.move(letters.letter(source, error_class="Old", message="HTTP 400"), State.ARCHIVED)
     said = text(by_ann.get(reverse("source", args=[source.pk])))
-    assert "Throttled The design says: Back off as Retry-After says payments-api 429 RATE_LIMITED" in said
+    assert wording("throttled-the-design-says-back") in said
     assert wording("teapot-the-design-says-nothing") in said
     assert wording("old-none-is-open") in said
 

@@ -90,7 +90,7 @@ def test_the_plan_says_what_would_happen_before_anything_does(
     for words in (
         "Redrive 3 messages",
         wording("will-be-sent-3-left-out"),
-        "The design says: Log, do not retry: fix the request payments-api 400 VALIDATION_ERROR 1",
+        wording("the-design-says-log-do"),
         wording("they-are-not-open-sent-parked"),
         "50 % of the 600 requests per minute payments-api allows. At most 600.",
         wording("all-are-within-the"),

@@ -95,7 +95,7 @@ def test_a_connection_is_tried_and_says_what_the_operator_would_have_to_add(
     settings.BROKER_NETWORKS = ()
     Broker.objects.update(url="redis://127.0.0.1:6379/0")
     refused = client.post(address, {"act": "try", "place": "orders.dead"})
-    assert "Connections there are not allowed: add 127.0.0.1/32:6379 to BROKER_NETWORKS." in text(refused)
+    assert wording("connections-there-are-not-allowed") in text(refused)
     assert Broker.objects.get().url == "redis://127.0.0.1:6379/0"
 
 
@@ -159,7 +159,7 @@ def test_more_than_counting_needs_consent_to_what_it_does_to_the_place(
     assert wording("copy-leave-the-original") not in text(page)
     asked = form(page, "settings") | ACTIVE | {"mode": "consume", "masked": "card.number"}
     silent = client.post(address, asked)
-    said = "Nothing was saved. “I confirm this for this source” is missing. Confirm this: Messages are removed"
+    said = wording("nothing-was-saved-i-confirm")
     assert (silent.status_code, said in text(silent)) == (400, True)
     assert form(silent, "settings") | ACTIVE == asked
     source.refresh_from_db()
@@ -170,7 +170,7 @@ def test_more_than_counting_needs_consent_to_what_it_does_to_the_place(
     assert (source.mode, source.consented_by, source.masked) == ("consume", cora, ["card.number"])
     assert wording("cora-cole-agreed-to-it") in text(client.get(address))
     impossible = client.post(address, asked | {"mode": "cursor", "agreed": "cursor"})
-    assert "“Reading” is not possible at RabbitMQ. Choose counts or consume." in text(impossible)
+    assert wording("reading-is-not-possible-at") in text(impossible)
 
 
 def test_no_letter_is_read_with_masks_that_were_typed_and_refused(

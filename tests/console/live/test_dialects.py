@@ -31,7 +31,7 @@ def test_every_library_is_listed_with_what_it_does_otherwise(by_ann: Client, app
     told = text(page)
     assert all(each.label in told for each in DIALECTS)
     assert "Production: release" in told
-    assert ".NET (Http.Resilience) At once nothing Retry on statuses, Connect timeout, Read timeout, Rate limit" in told
+    assert wording("net-http-resilience-at-once") in told
     assert wording("grpc-service-config-carries") in told
 
 

@@ -103,7 +103,7 @@ def test_calls_of_the_last_hour_are_a_chart_with_words(said: Any, browse: Any, a
     counted = Counters(calls=120, failures=30)
     said("a", release=1, counters={"payments-api": counted}, breakers={"payments-api": breaker})
     page = browse(ann).get(LIVE).content.decode()
-    assert 'aria-label="120 calls in the last hour, 30 failed; 120 in the busiest minute"' in page
+    assert wording("aria-label-120-calls-in") in page
     assert "Breaker open" in page
     assert "style=" not in page.split("<main")[1]
 
@@ -139,7 +139,7 @@ def test_an_older_release_is_served_again_with_a_reason(
     assert "Roll back…" in client.get(f"{LIVE}releases/?environment=staging").content.decode()
     address = f"{LIVE}roll-back/?environment=staging&to=1"
     page = client.get(address)
-    assert "time limit for the whole call 9 s → 10 s +11 %" in text(page)
+    assert wording("time-limit-for-the-whole") in text(page)
     sent = form(page, "roll-back")
     assert sent == {"seen": "2", "reason": ""}
     refused = client.post(address, sent)

@@ -71,7 +71,7 @@ def test_submitting_freezes_the_draft_and_leads_to_the_review(as_: As, draft: Re
     browser = as_(ann)
     answer = browser.post(SUBMIT, form(browser.get(SUBMIT)) | {"change_note": "First version"}, follow=True)
     assert answer.redirect_chain == [(REVIEW, 302)]
-    assert "Submitted. Waiting for signatures: Cora Cole, Paul Pratt, Ivy Ives" in text(answer)
+    assert wording("submitted-waiting-for-signatures-cora") in text(answer)
     assert Revision.objects.get(pk=draft.pk).state == "in_review"
 
 
@@ -331,7 +331,7 @@ def test_the_sign_page_says_what_is_signed(as_: As, review: Review, cora: Person
     page = text(as_(cora).get(sign_url("consumer_lead")))
     assert wording("my-team-accepts-the-consumers") in page
     assert review.content_hash in page
-    assert "After you, 4 signatures are still missing before it is approved." in page
+    assert wording("after-you-4-signatures-are") in page
 
 
 def test_a_wrong_password_signs_nothing(as_: As, review: Review, cora: Person) -> None:

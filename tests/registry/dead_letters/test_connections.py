@@ -62,8 +62,8 @@ ELSEWHERE = {
     "kafka://127.0.0.1:9092/x,127.0.0.9:9092": ("kafka", wording("has-a-path-that-means-nothing")),
     "kafka://127.0.0.1:9092/x@127.0.0.9:9092": ("kafka", wording("has-a-path-that-means-nothing")),
     "kafka://127.0.0.1:9092?x=://127.0.0.9:9092": ("kafka", "has the option x"),
-    "kafka://127.0.0.1:9092?sasl=://127.0.0.9:9092": ("kafka", "has an option sasl that is not supported"),
-    "kafkas://127.0.0.1:9092?sasl=GSSAPI": ("kafka", "has an option sasl that is not supported"),
+    "kafka://127.0.0.1:9092?sasl=://127.0.0.9:9092": ("kafka", wording("has-an-option-sasl-that")),
+    "kafkas://127.0.0.1:9092?sasl=GSSAPI": ("kafka", wording("has-an-option-sasl-that")),
     "kafkas://127.0.0.1:9092?sasl=PLAIN&sasl=PLAIN": ("kafka", wording("has-an-option-twice")),
     "kafka://127.0.0.1:9092#127.0.0.9:9092": ("kafka", wording("has-a-behind-which-nothing-is")),
     "nats://127.0.0.1:4222/x": ("nats", wording("has-a-path-that-means-nothing")),
@@ -78,9 +78,9 @@ ELSEWHERE = {
     "redis://127.0.0.1%2e9:6379": ("redis-streams", wording("is-not-an-address")),
     "unix://tests@/run/x.sock": ("redis-streams", "contains a password"),
     "unix:///run/x.sock?password=x": ("redis-streams", "has the option password"),
-    "unix:///run/x.sock?db=x": ("redis-streams", "has an option db that is not supported"),
+    "unix:///run/x.sock?db=x": ("redis-streams", wording("has-an-option-db-that")),
     "unix:///run/x.sock": ("rabbitmq", wording("is-no-address-of-rabbitmq")),
-    "https://127.0.0.1?region=a.b": ("sqs", "has an option region that is not supported"),
+    "https://127.0.0.1?region=a.b": ("sqs", wording("has-an-option-region-that")),
     "https://127.0.0.1\\x": ("sqs", wording("is-not-an-address")),
 }
 """URL options that a client would interpret differently from the validation, or that disable a required feature."""

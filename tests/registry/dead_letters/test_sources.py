@@ -87,13 +87,13 @@ def test_what_is_masked_is_not_kept_in_clear(define: Define) -> None:
     )
     assert refused(define, masked=["email"], searchable=["customer.email"])[0] == "searchable"
     assert refused(define, masked=["customer"], searchable=["order", "customer.email"])[0] == "searchable"
-    assert refused(define, masked=["ce_id"]) == ("masked", "names ce_id, which is the id")
+    assert refused(define, masked=["ce_id"]) == ("masked", wording("names-ce-id-which-is"))
     assert refused(define, retention_days=0) == ("retention_days", wording("is-out-of-range"))
     assert refused(define, unknown_policy="guess") == ("unknown_policy", "is not known")
 
 
 def test_kinds_are_said_where_a_broker_has_several(define: Define, approved: Integration, kafka: Broker) -> None:
-    assert refused(define, place_kind="quorum") == ("place_kind", "is not supported by Kafka")
+    assert refused(define, place_kind="quorum") == ("place_kind", wording("is-not-supported-by-kafka"))
     Broker.objects.filter(pk=kafka.pk).update(kind="rabbitmq")
     kafka.refresh_from_db()
     assert refused(define, topic_kind="exchange") == ("place_kind", "is missing")

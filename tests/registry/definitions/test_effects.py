@@ -40,20 +40,20 @@ enum State { UNKNOWN = 0; OPEN = 2; LOST = 3; }
 
 def test_a_changed_proto_source_tells_methods_fields_and_values() -> None:
     assert effects(proto.parse(OLD), proto.parse(NEW)) == [
-        Effect("Stock.Old can no longer be called", True),
+        Effect(wording("stock-old-can-no-longer"), True),
         Effect("Stock.Watch: server streams, now both stream", True),
-        Effect("Stock.New can now be called"),
-        Effect("Id.id has the number 2, no longer 1: old bytes are misread", True),
-        Effect("Item.count is int64, no longer int32: the bytes stay readable, generated code changes", True),
+        Effect(wording("stock-new-can-now-be")),
+        Effect(wording("id-id-has-the-number"), True),
+        Effect(wording("item-count-is-int64-no"), True),
         Effect("Item.gone is gone", True),
-        Effect("Item.fresh is new, under the number 3 that gone had", True),
-        Effect("Item.name is now called title: code and JSON change, the binary format doesn't", True),
-        Effect("Item.tags is string, no longer repeated string: old bytes are misread", True),
+        Effect(wording("item-fresh-is-new-under"), True),
+        Effect(wording("item-name-is-now-called"), True),
+        Effect(wording("item-tags-is-string-no"), True),
         Effect("Item.extra is new"),
         Effect("Item.kept is gone; its number 4 is reserved", True),
-        Effect("State no longer has the value SHUT", True),
-        Effect("State.OPEN is 2, no longer 1: old bytes are misread", True),
-        Effect("State has a new value LOST"),
+        Effect(wording("state-no-longer-has-the"), True),
+        Effect(wording("state-open-is-2-no"), True),
+        Effect(wording("state-has-a-new-value")),
     ]
 
 
@@ -83,7 +83,7 @@ SCHEMAS: list[tuple[Any, Any, str, str]] = [
     ({"type": "number"}, {"type": "integer"}, "the whole is integer, no longer number", "read kept"),
     ({"type": "integer"}, {"type": "number"}, "the whole is number, no longer integer", "written kept"),
     ({"type": "string"}, {"type": "integer"}, "the whole is integer, no longer string", "read written kept"),
-    ({"enum": ["a", "b"]}, {"enum": ["a"]}, "the whole may no longer be b", "read kept"),
+    ({"enum": ["a", "b"]}, {"enum": ["a"]}, wording("the-whole-may-no-longer"), "read kept"),
     ({"enum": ["a"]}, {"enum": ["a", "c"]}, "the whole may now be c", "written kept"),
     ({"minimum": 1}, {"minimum": 2}, "the whole: minimum 1 → 2", "read kept"),
     ({"maxLength": 9}, {"maxLength": 10}, "the whole: longest length 9 → 10", "written kept"),

@@ -7,6 +7,7 @@ import pytest
 from registry.definitions import graphql, graphql_effects
 from registry.definitions.effects import Effect
 from tests.registry.importers.corpus import real
+from tests.wording import wording
 
 SHOP = """
 type Query {
@@ -100,7 +101,7 @@ def test_a_changed_schema_tells_what_breaks() -> None:
 def test_the_consumers_own_queries_break_nobody() -> None:
     assert graphql_effects.effects("query A { a } query B { b }", "query A($x: Int) { a(x: $x) }") == [
         Effect("A: a is now A($x: Int): a"),
-        Effect("the query B is no longer asked"),
+        Effect(wording("the-query-b-is-no")),
     ]
     assert graphql_effects.effects("query A { a }", "query A {") is None
 

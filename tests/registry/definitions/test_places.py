@@ -90,8 +90,8 @@ def test_names_come_out_of_a_pattern(pattern: str, names: list[str]) -> None:
 @pytest.mark.parametrize(
     ("pattern", "wrong"),
     [
-        ("{open.csv", "“{” has no matching brace"),
-        ("a}.csv", "“}” has no matching brace"),
+        ("{open.csv", wording("has-no-matching-brace")),
+        ("a}.csv", wording("has-no-matching-brace-2")),
         ("%Q.csv", wording("q-is-no-part-of-a")),
         ("{date:%Q}.csv", wording("q-is-no-part-of-a")),
         ("{}.csv", wording("a-placeholder-has-no-name")),
@@ -163,7 +163,7 @@ def test_an_hour_that_comes_twice_counts_once_and_one_that_never_comes_is_made_u
 @pytest.mark.parametrize(
     ("text", "wrong"),
     [
-        ("61 2 * * *", "61 2 * * * is not a cron expression"),
+        ("61 2 * * *", wording("61-2-is-not-a")),
         ("0 0 30 2 *", "0 0 30 2 * never occurs"),
         ("*/90 * * * *", wording("90-is-longer-than-the-hour")),
         ("0 0 12 ? * 2", wording("2-is-another-day-of-the")),

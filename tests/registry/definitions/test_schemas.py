@@ -35,7 +35,7 @@ def test_what_is_hidden_is_named_by_where_it_begins() -> None:
         ({"type": "string"}, 1, "$: 1 is not of type 'string'"),
         ({"properties": {"a": {"pattern": "^[0-9]+$"}}}, {"a": "x"}, "$.a: 'x' does not match '^[0-9]+$'"),
         ({"patternProperties": {"^a": {"type": "string"}}}, {"ab": 1}, "$.ab: 1 is not of type 'string'"),
-        ({"properties": {"a": {}}, "additionalProperties": False}, {"b": 1}, "$: 'b' is not among the properties"),
+        ({"properties": {"a": {}}, "additionalProperties": False}, {"b": 1}, wording("b-is-not-among-the")),
         ({"additionalProperties": {"type": "string"}}, {"b": 1}, "$.b: 1 is not of type 'string'"),
         ({"uniqueItems": True}, [{"a": 1}, {"a": 1}], "$: has an item twice"),
         ({"$ref": "#/$defs/a", "$defs": {"a": {"type": "null"}}}, 1, "$: 1 is not of type 'null'"),

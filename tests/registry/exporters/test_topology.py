@@ -123,13 +123,7 @@ def test_the_picture_says_in_words_what_it_shows() -> None:
     root = ElementTree.fromstring(topology_svg(documents.parse(PAYMENTS)))
     assert root.get("role") == "img"
     assert [root[0].tag, root[1].tag] == [SVG + "title", SVG + "desc"]
-    assert root[1].text == (
-        "OrderService calls PaymentService through Edge gateway by payments-api "
-        "(REST/HTTPS; circuit breaker 50 % in 30 s; 3 retries). "
-        "PaymentEventWorker publishes to payments.events; OrderService consumes it. "
-        "Messages of payments.events that fail go to payments.events.dlq, which alerts PagerDuty. "
-        "PaymentService keeps its data in payments-db."
-    )
+    assert root[1].text == wording("orderservice-calls-paymentservice-through-edge")
 
 
 def test_the_picture_holds_no_style_and_no_script_of_its_own() -> None:

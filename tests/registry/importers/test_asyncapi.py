@@ -64,7 +64,7 @@ def test_a_websocket_becomes_a_contract_of_frames() -> None:
 
 
 def test_an_operation_without_its_channel_is_listed() -> None:
-    missing = "#/channels/nowhere is not in this file: add it, or remove the reference."
+    missing = wording("channels-nowhere-is-not-in")
     assert (17, missing) in left(imported("positions.asyncapi3.yaml"))
 
 
@@ -124,4 +124,4 @@ def test_an_example_that_does_not_fit_its_schema_is_left_out_with_the_reason() -
         "operations: {s: {action: send, channel: {$ref: '#/channels/c'}}}\n"
     )
     assert "id" in json.loads(found.document["events"][0]["example"])["data"], "one is made in its place"
-    assert left(found) == [(9, "Example does not match its schema: $: 'id' is a required property.")]
+    assert left(found) == [(9, wording("example-does-not-match-its"))]

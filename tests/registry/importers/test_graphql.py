@@ -32,7 +32,7 @@ def test_of_203_root_fields_200_are_kept_and_three_named_as_left_out() -> None:
     found = read(f"type Query {{\n{fields}\n}}")
     assert len(found.document["contracts"][0]["operations"]) == 200
     [note] = found.left_out
-    assert note.text.endswith("the first 200 are kept, left out: field200, field201, field202")
+    assert note.text.endswith(wording("the-first-200-are-kept"))
 
 
 @pytest.mark.parametrize(

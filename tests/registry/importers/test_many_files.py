@@ -9,6 +9,7 @@ import pytest
 from registry.definitions import proto
 from registry.importers import MAX_FILE_SIZE, Folder, ImportOptions, archives, read_folder
 from registry.record.findings import InvalidRecord
+from tests.wording import wording
 
 from .corpus import own
 from .samples import ADDRESS, ORDER, PAYMENTS, changed, zipped
@@ -54,7 +55,7 @@ def test_a_whole_section_may_be_in_another_file():
     assert (
         read(files | {"api/paths/index.yaml": "/payments: {$ref: payments.yaml}"}).document == read(PAYMENTS).document
     )
-    assert any("paths/index.yaml is in another file" in text for _, _, text in left(read(files)))
+    assert any(wording("paths-index-yaml-is-in") in text for _, _, text in left(read(files)))
 
 
 def test_a_reference_may_pass_through_another():
@@ -79,16 +80,16 @@ def test_a_missing_file_is_named_with_the_line_that_needs_it():
         (
             PAYMENTS | {"api/paths/payments.yaml": "$ref: b.yaml", "api/paths/b.yaml": "$ref: payments.yaml"},
             "api/openapi.yaml",
-            "line 4: $ref leads in a circle",
+            wording("ref-leads-in-a-circle"),
         ),
         (
             PROTOS | {"src/money.proto": '\nimport "shop/api.proto";'},
             "src/money.proto",
-            "line 2: import leads in a circle",
+            wording("import-leads-in-a-circle"),
         ),
         (PROTOS | {"src/money.proto": "\nmessage {"}, "src/money.proto", "line 2, column 9"),
         ({"a.graphql": "type Query { a: B }", "b.graphql": "\ntype {"}, "b.graphql", "line 2, column 6"),
-        ({"a.txt": "a", "b.txt": "b"}, "", "contains no file in a supported format"),
+        ({"a.txt": "a", "b.txt": "b"}, "", wording("contains-no-file-in-a")),
         ({"[Content_Types].xml": "<a/>"}, "", "is an Office document"),
     ],
 )

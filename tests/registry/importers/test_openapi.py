@@ -67,8 +67,8 @@ def test_a_schema_that_holds_itself_keeps_a_reference_to_its_definitions() -> No
 def test_what_has_no_place_is_listed_with_its_line() -> None:
     assert left(imported("orders.openapi.yaml"))[:6] == [
         (4, wording("the-version-of-an-api-has")),
-        (11, "This server has no complete URL (https://…): enter the base URLs yourself."),
-        (25, "#/components/schemas/Nowhere is not in this file: add it, or remove the reference."),
+        (11, wording("this-server-has-no-complete")),
+        (25, wording("components-schemas-nowhere-is-not")),
         (25, wording("other-yaml-more-is-another")),
         (27, wording("application-xml-a-body-is")),
         (37, wording("no-place-for-parameters-query")),
@@ -88,11 +88,11 @@ def test_a_selection_takes_a_tag_or_the_beginning_of_a_path() -> None:
 @pytest.mark.parametrize(
     ("text", "problem"),
     [
-        ('swagger: "1.2"\npaths: {}', "line 1, column 1: is Swagger 1.2, which is not supported"),
-        ("info: {}\nopenapi: 4.0.0", "line 2, column 1: names no OpenAPI version 3"),
+        ('swagger: "1.2"\npaths: {}', wording("is-swagger-1-2-which")),
+        ("info: {}\nopenapi: 4.0.0", wording("names-no-openapi-version-3")),
         ("openapi: 3.1.0\npaths: [a]", wording("line-2-column-1-paths-is")),
         ('{"openapi": "3.1.0",\n "paths": }', wording("line-2-column-11-expecting")),
-        ("openapi: 3.1.0\npaths: .inf", "line 2, column 8: .inf is not a number that can be kept"),
+        ("openapi: 3.1.0\npaths: .inf", wording("inf-is-not-a-number")),
     ],
 )
 def test_a_broken_file_is_refused_with_line_and_column(text: str, problem: str) -> None:
@@ -150,7 +150,7 @@ def test_idempotency_tracing_error_codes_and_patience_are_understood() -> None:
 
 def test_an_example_that_does_not_fit_and_what_is_deprecated_are_said() -> None:
     assert left(read(RICH)) == [
-        (12, "Example does not match its schema: $: 'id' is a required property."),
+        (12, wording("example-does-not-match-its")),
         (26, wording("get-payments-id-is-marked-as")),
     ]
 

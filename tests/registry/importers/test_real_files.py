@@ -59,7 +59,7 @@ def counts(found: Imported) -> Counts:
 
 def test_of_604_operations_the_first_200_are_taken_and_404_listed_as_left_out() -> None:
     found = read(real("openapi3-flagsmith-800kB.yaml"))
-    beyond = [note for note in found.left_out if "A contract has at most 200 operations" in note.text]
+    beyond = [note for note in found.left_out if wording("a-contract-has-at-most") in note.text]
     assert len(beyond) == 404
     assert beyond[0].path_in_source.startswith("/paths/")
 
@@ -73,7 +73,7 @@ def test_a_selection_by_path_takes_only_what_begins_so() -> None:
 
 def test_the_invalid_document_says_which_reference_leads_nowhere_and_on_which_line() -> None:
     found = read(real("openapi-invalid-single-error.json"))
-    broken = "#/components/schemas/Widget is not in this file: add it, or remove the reference."
+    broken = wording("components-schemas-widget-is-not")
     assert (17, broken) in left(found)
 
 
@@ -84,17 +84,17 @@ OPEN: dict[str, list[tuple[int, str]]] = {
         (14, wording("on-3-servers-name-the-broker")),
         (14, wording("on-3-servers-name-the-broker")),
         (70, wording("costingresponsechannel-has-no")),
-        (115, "The reply address is set at run time, in $message.header#/REPLY_TOPIC: add it to the notes."),
-        (173, "https://www.asyncapi.com/resources/casestudies/adeo/CostingRequestPayload.avsc is in another file"),
-        (203, "https://www.asyncapi.com/resources/casestudies/adeo/CostingResponsePayload.avsc is in another file"),
+        (115, wording("the-reply-address-is-set")),
+        (173, wording("https-www-asyncapi-com-resources")),
+        (203, wording("https-www-asyncapi-com-resources-casestudies")),
     ],
     "asyncapi3-gitter-streaming.yml": [],
     "asyncapi3-streetlights-kafka.yml": [],
     "openapi30-petstore.json": [(3, wording("how-callers-prove-who-they-are"))],
     "openapi31-ofrep.yaml": [
-        (3, "This server has no complete URL (https://…): enter the base URLs yourself."),
-        (77, "Example does not match its schema: $"),
-        (180, "Example does not match its schema: $.flags[0]"),
+        (3, wording("this-server-has-no-complete")),
+        (77, wording("example-does-not-match-its-schema")),
+        (180, wording("example-does-not-match-its-schema-flags")),
         (239, wording("a-contract-has-one-way-to")),
     ],
 }

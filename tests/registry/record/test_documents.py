@@ -71,12 +71,12 @@ def test_numbers_in_yaml_become_decimal_text() -> None:
             Problem(
                 "sla.rto",
                 wording("is-not-an-iso-8601-duration"),
-                "Write PT15M for 15 minutes, PT4H for 4 hours, P7D for 7 days.",
+                wording("write-pt15m-for-15-minutes"),
             ),
         ),
         (
             {"sla": {"availability_percent": "101"}},
-            Problem("sla.availability_percent", "cannot be more than 100", "Write a number from 0 to 100."),
+            Problem("sla.availability_percent", "cannot be more than 100", wording("write-a-number-from-0")),
         ),
         (
             {"contracts": [{"name": "api", "policy": {"retry": {"max_retries": 99}}}]},
@@ -94,23 +94,23 @@ def test_numbers_in_yaml_become_decimal_text() -> None:
             {"contracts": [{"operations": [{"summary": "a\0b"}]}]},
             Problem(
                 "contracts[#1].operations[#1].summary",
-                "contains a character that cannot be displayed (U+0000)",
+                wording("contains-a-character-that-cannot"),
                 "Remove that character.",
             ),
         ),
         (
             {"overview": {"purpose": "\ud800"}},
-            Problem("overview.purpose", "is not valid Unicode text", "Type it again; half a character was pasted."),
+            Problem("overview.purpose", wording("is-not-valid-unicode-text"), wording("type-it-again-half-a")),
         ),
         ({"contracts": {"name": "api"}}, Problem("contracts", "is not a list", "Write a list.")),
-        ({"overview": "text"}, Problem("overview", "is not a group of fields", "Write named fields below it.")),
+        ({"overview": "text"}, Problem("overview", "is not a group of fields", wording("write-named-fields-below-it"))),
         (
             {"contracts": [{"idempotent": "yes"}]},
             Problem("contracts[#1].idempotent", "is neither yes nor no", "Write true or false."),
         ),
         (
             {"parties": [{}] * 201},
-            Problem("parties", "has more than 200 items", "Split the integration in two."),
+            Problem("parties", "has more than 200 items", wording("split-the-integration-in-two")),
         ),
     ],
 )

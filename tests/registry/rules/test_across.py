@@ -118,9 +118,8 @@ CASES: list[tuple[dict[str, DesignRecord], list[Said]]] = [
                 "chain-budget",
                 W,
                 "contracts[shop-orders].policy.timeouts.total_ms",
-                "The call ends after 2,000 ms, but orders may take 7,500 ms for its call of payments: "
-                "shop → orders → payments.",
-                "Raise the timeout above 7,500 ms, or shorten the calls of below.",
+                wording("the-call-ends-after-2"),
+                wording("raise-the-timeout-above-7"),
                 ["1.0 of below"],
             )
         ],
@@ -137,8 +136,7 @@ CASES: list[tuple[dict[str, DesignRecord], list[Said]]] = [
                 "chain-impatient",
                 W,
                 "contracts[payments-ledger].policy.timeouts.total_ms",
-                "This call may take 7,500 ms, but shop waits 2,000 ms for orders, and 1 other times out too: "
-                "shop → orders → payments → ledger.",
+                wording("this-call-may-take-7"),
                 wording("take-less-than-2-000-ms"),
                 ["1.0 of above", "draft 1.0 of draft-open", "1.0 of app"],
             )
@@ -219,7 +217,7 @@ CASES: list[tuple[dict[str, DesignRecord], list[Said]]] = [
                 "provider-oversubscribed",
                 W,
                 "contracts[orders-payments].policy.rate_limit.requests_per_minute",
-                "3 contracts may send payments 1,300 calls a minute together, 600 of them here. The limit is 1,200.",
+                wording("3-contracts-may-send-payments"),
                 wording("agree-on-shares-or-on-a"),
                 ["1.0 of app", "1.0 of desk"],
             )
@@ -235,7 +233,7 @@ CASES: list[tuple[dict[str, DesignRecord], list[Said]]] = [
                 "provider-oversubscribed",
                 H,
                 "contracts[orders-payments].policy.rate_limit.requests_per_minute",
-                "2 contracts may send payments 1,300 calls a minute together, 600 of them here. The limit is 1,200.",
+                wording("2-contracts-may-send-payments"),
                 wording("say-whether-the-provider"),
                 ["1.0 of app"],
             )
@@ -283,7 +281,7 @@ CASES: list[tuple[dict[str, DesignRecord], list[Said]]] = [
                 "event-schema-differs",
                 W,
                 "events[order.PLACED].data_schema",
-                "com.example.order.placed.v1 has a different schema in other and unread.",
+                wording("com-example-order-placed-v1-has"),
                 wording("copy-the-publishers-schema-or"),
                 ["1.0 of other", "1.0 of unread"],
             )

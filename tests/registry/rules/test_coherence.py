@@ -23,7 +23,7 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
                 "invisible-characters",
                 "overview.purpose",
                 "Contains zero width space (U+200B) at character 5.",
-                "Delete it, or type the text again.",
+                wording("delete-it-or-type-the"),
             )
         ],
     ),
@@ -814,7 +814,7 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
                 "file-name-fixed",
                 "contracts[payments-api].definition.file_pattern",
                 wording("settlement-csv-is-the-same-for"),
-                "Put {date} or a number into it.",
+                wording("put-or-a-number-into"),
             )
         ],
     ),
@@ -824,7 +824,7 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "path-form",
                 "contracts[payments-api].operations[create-payment].path",
-                "/payments/{id has an unbalanced brace.",
+                wording("payments-id-has-an-unbalanced"),
                 "Write parameters as {paymentId}.",
             )
         ],
@@ -854,7 +854,7 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "operation-twice",
                 "contracts[payments-api].operations",
-                "POST /payments is described 2 times.",
+                wording("post-payments-is-described-2"),
                 wording("merge-them-or-correct-a-path"),
             )
         ],
@@ -931,7 +931,7 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "schema-invalid",
                 "events[payment.CAPTURED].data_schema",
-                "Is not a JSON Schema (2020-12): $.type: 'strnig' is not valid under any of the given schemas",
+                wording("is-not-a-json-schema"),
                 wording("fix-the-schema-there"),
             )
         ],
@@ -943,7 +943,7 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
                 "schema-remote",
                 "events[payment.CAPTURED].data_schema",
                 "Refers to https://schemas.example.com/money.json.",
-                "Copy that definition under $defs and refer to it there.",
+                wording("copy-that-definition-under-defs"),
             )
         ],
     ),
@@ -964,7 +964,7 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "example-mismatch",
                 "events[payment.CAPTURED].example",
-                "Does not match its schema: $.data: 'customerId' is a required property.",
+                wording("does-not-match-its-schema"),
                 wording("correct-the-example-or-the"),
             )
         ],
@@ -1003,7 +1003,7 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "event-example-differs",
                 "events[payment.CAPTURED].example",
-                "Its source is https://payments.example.com/payments, but the event's is https://other.example.com.",
+                wording("its-source-is-https-payments"),
                 wording("make-both-sources-the-same"),
             )
         ],
@@ -1037,7 +1037,7 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
                 "event-source-form",
                 "events[payment.CAPTURED].source",
                 wording("payment-service-is-not-a-uri"),
-                "Write an address such as https://orders.example.com/orders.",
+                wording("write-an-address-such-as"),
             )
         ],
     ),
@@ -1069,13 +1069,13 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "dead-letter-itself",
                 "topics[payments.events].dead_letter",
-                "Circular dead-letter destinations: payments.events → payments.events.dlq → payments.events.",
+                wording("circular-dead-letter-destinations-payments"),
                 wording("end-the-circle"),
             ),
             (
                 "dead-letter-itself",
                 "topics[payments.events.dlq].dead_letter",
-                "Circular dead-letter destinations: payments.events.dlq → payments.events → payments.events.dlq.",
+                wording("circular-dead-letter-destinations-payments-events"),
                 wording("end-the-circle"),
             ),
         ],
@@ -1477,7 +1477,7 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "metric-histogram-p99",
                 "monitoring.metrics[integration_orders_latency_p99_ms].name",
-                "integration_orders_latency_p99_ms is a histogram named after one percentile.",
+                wording("integration-orders-latency-p99-ms"),
                 wording("leave-it-a-recording-rule"),
             )
         ],
@@ -1599,13 +1599,13 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
                 "personal-data-example",
                 "contracts[payments-api].operations[create-payment].request_example",
                 wording("holds-a-mail-address-at-gmail"),
-                "Replace it with made-up data, such as anna@example.com.",
+                wording("replace-it-with-made-up"),
             ),
             (
                 "personal-data-example",
                 "contracts[payments-api].operations[create-payment].request_example",
                 wording("holds-a-number-like-a-payment"),
-                "Replace it with made-up data, such as anna@example.com.",
+                wording("replace-it-with-made-up"),
             ),
         ],
     ),
@@ -1616,7 +1616,7 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
                 "secret-in-record",
                 "contracts[payments-api].authentication.header",
                 wording("holds-what-looks-like-a-real"),
-                "Write a placeholder such as <token>.",
+                wording("write-a-placeholder-such-as"),
             )
         ],
     ),
@@ -1714,7 +1714,7 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "metric-of-one-integration",
                 "monitoring.metrics",
-                "A metric carries a party's name, such as integration_orders_requests_total.",
+                wording("a-metric-carries-a-partys"),
                 wording("name-it-the-same-everywhere"),
             )
         ],
@@ -1816,7 +1816,7 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "proto-import-missing",
                 "contracts[payments-api].definition.proto",
-                "Line 2, column 8: shop/money.proto is not in the record.",
+                wording("line-2-column-8-shop"),
                 wording("copy-what-you-use-of-it"),
             ),
         ],
@@ -1860,13 +1860,13 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "file-pattern-invalid",
                 "contracts[payments-api].definition.file_pattern",
-                "In in/settlement-{date.csv “{” has no matching brace.",
+                wording("in-in-settlement-date-csv"),
                 wording("close-the-placeholder-or"),
             ),
             (
                 "file-pattern-invalid",
                 "contracts[payments-api].definition.file_pattern",
-                "In in/settlement-{date.csv it contains a folder.",
+                wording("in-in-settlement-date-csv-it"),
                 wording("put-the-folder-into-the"),
             ),
         ],
@@ -1905,7 +1905,7 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "schedule-invalid",
                 "contracts[payments-api].definition.schedule",
-                "61 2 * * * is not a cron expression.",
+                wording("61-2-is-not-a-cron"),
                 wording("write-minute-hour-day-of-the"),
             ),
         ],

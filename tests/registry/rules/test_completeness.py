@@ -8,6 +8,7 @@ from registry.record import documents
 from registry.record.findings import Finding, Severity
 from registry.rules import RULES, check
 from registry.rules.completeness import CRITICALITIES, TABLE, Needed
+from tests.wording import wording
 
 from .sample import SAMPLE, findings_of, spoiled
 
@@ -79,8 +80,8 @@ def test_the_finding_names_the_field_and_shows_an_example() -> None:
             "rto-missing",
             Severity.ERROR,
             "sla.rto",
-            "RTO (acceptable downtime) is not stated.",
-            "Recovery time objective: the maximum time until service is restored. For example: PT15M.",
+            wording("rto-acceptable-downtime-is-not"),
+            wording("recovery-time-objective-the-maximum"),
         )
     ]
     assert findings_of("topics-missing", {"topics": []}) == [
@@ -88,8 +89,8 @@ def test_the_finding_names_the_field_and_shows_an_example() -> None:
             "topics-missing",
             Severity.ERROR,
             "topics",
-            "Nothing is listed under Topics.",
-            "The topics and queues that carry events.",
+            wording("nothing-is-listed-under-topics"),
+            wording("the-topics-and-queues-that"),
         )
     ]
 
@@ -143,7 +144,7 @@ def test_a_completeness_rule_explains_when_it_is_asked_for() -> None:
         "Applies to integrations that are asynchronous or bidirectional, only for integrations that use more than"
         in RULES["topics-missing"].help
     )
-    assert "Applies to every type of integration, only for contracts over gRPC." in RULES["proto-missing"].help
+    assert wording("applies-to-every-type-of") in RULES["proto-missing"].help
     assert "a warning for medium, a suggestion for low integrations." in RULES["rto-missing"].help
 
 

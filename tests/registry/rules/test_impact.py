@@ -91,7 +91,7 @@ def test_others_who_name_the_topic_or_the_event_read_what_changes() -> None:
     (found,) = noticed(
         topic(partitions=3), topic(partitions=6, key="order_id"), stock=topic(partitions=3), app=topic(partitions=3)
     )
-    assert found.text == "The topic orders.events is also used by stock and app: its partitions and key change here."
+    assert found.text == wording("the-topic-orders-events-is")
     assert [each.integration for each in found.others] == ["stock", "app"]
     (schema,) = noticed(event('{"type":"object"}'), event('{"type":"array"}'), stock=event('{"type":"object"}'))
     assert schema.text == wording("the-event-com-example-order")

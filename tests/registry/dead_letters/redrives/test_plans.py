@@ -36,7 +36,7 @@ def test_a_plan_says_all_that_is_known(source: DeadLetterSource, oncall: Person,
     assert (plan.failing_schema, plan.checked_schema, plan.unchecked_schema) == (1, 2, 1)
     assert plan.forbidden == (
         Forbidden(
-            "payments-api: 400 VALIDATION_ERROR, fix the request",
+            wording("400-validation-error-fix-the"),
             *("payments-api", "400", "VALIDATION_ERROR", "fix_request"),
             letters=1,
         ),

@@ -71,7 +71,7 @@ def test_what_does_not_fit_what_was_sent_is_a_stranger_and_told_why(
     ]
     assert told == [
         Lineage(told=wording("its-headers-name-an-attempt-of")),
-        Lineage(told="Its headers name a redrive attempt of another message."),
+        Lineage(told=wording("its-headers-name-a-redrive")),
     ]
     assert returns.came_back(source, Found("1-1", b"{}"), timezone.now()) == STRANGER
     assert states(source) == ["published"]

@@ -69,7 +69,7 @@ def test_what_is_only_word_of_a_message_is_not_sent_unless_somebody_wrote_the_me
     driven(jobs.approve(job, by=zoe))
     assert [each["body"] for each in stream.messages()] == ['{"order": 7}']
     item = RedriveItem.objects.get(letter=word)
-    assert (item.state, item.note) == ("skipped", "The message itself was not collected. Kafka did not copy it.")
+    assert (item.state, item.note) == ("skipped", wording("the-message-itself-was-not"))
     word.refresh_from_db()
     assert word.state == "open"
 
@@ -134,7 +134,7 @@ def test_nothing_is_sent_while_the_consumers_breaker_is_open(
     report = reported(source, "open")
     assert sending.advance(job.pk) == 0
     job.refresh_from_db()
-    said = "Waiting for the circuit breaker. The breaker of payments-api is open in 1 of 1 instance."
+    said = wording("waiting-for-the-circuit-breaker")
     assert (job.state, job.trouble, stream.ids()) == ("canary", said, [])
     InstanceReport.objects.filter(pk=report.pk).update(breakers={"payments-api": {"state": "half_open", "since": ""}})
     assert driven(job).state == "finished"
@@ -277,7 +277,7 @@ def test_what_the_design_says_not_to_retry_is_left_out(source: DeadLetterSource,
     job = driven(begun())
     assert stream.ids() == [good.wire_id]
     item = RedriveItem.objects.get(letter=bad)
-    assert (item.state, item.note) == ("skipped", "payments-api: 400 VALIDATION_ERROR, fix the request")
+    assert (item.state, item.note) == ("skipped", wording("400-validation-error-fix-the"))
     assert (job.total, job.state, states(source)) == (1, "finished", ["open", "presumed_resolved"])
     driven(begun(bad, override_reason="The provider had it wrong"))
     assert stream.ids() == [good.wire_id, bad.wire_id]
@@ -325,7 +325,7 @@ def test_a_topic_the_design_no_longer_names_is_not_sent_to(
     job = begun()
     DeadLetterSource.objects.update(topic="somewhere.else")
     job = driven(job)
-    said = "The design in force in Production no longer names somewhere.else."
+    said = wording("the-design-in-force-in")
     assert (job.state, job.paused_because, stream.ids()) == ("paused", said, [])
     with pytest.raises(Conflict, match="no longer names"):
         jobs.resume(job, by=oncall)
@@ -363,7 +363,7 @@ def test_only_who_drafted_it_begins_it(source: DeadLetterSource, oncall: Person,
     cora.groups.add(landscape.group_of("on-call"))
     letter = made.letter(source)
     job = jobs.draft(source, {"letters": [letter.pk]}, reason="Again", idempotency_key="once", by=oncall)
-    with pytest.raises(NotAllowed, match="Only the person who drafted"):
+    with pytest.raises(NotAllowed, match=wording.pattern("only-the-person-who-drafted")):
         jobs.start(job, by=cora)
     jobs.start(job, by=oncall)
     with pytest.raises(Conflict, match=wording.pattern("is-gathering-letters-by-now")):

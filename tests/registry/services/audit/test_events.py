@@ -111,11 +111,11 @@ def test_a_last_event_that_was_replaced_is_found(told: Integration, without_trig
 def test_the_command_says_so(told: Integration, without_triggers: Callable[[str], None]) -> None:
     out, err = io.StringIO(), io.StringIO()
     call_command("verify_trail", stdout=out)
-    assert out.getvalue().endswith("in 2 chains read; every hash is right.\n")
+    assert out.getvalue().endswith(wording("in-2-chains-read-every"))
     without_triggers(f"UPDATE registry_event SET kind = 'forged' WHERE {SECOND}")
     with pytest.raises(CommandError, match="1 faults found"):
         call_command("verify_trail", stderr=err)
-    assert err.getvalue() == "orders-to-payments 2: was changed after it was written\n"
+    assert err.getvalue() == wording("orders-to-payments-2-was")
 
 
 def test_each_chain_counts_for_itself(told: Integration) -> None:

@@ -12,6 +12,7 @@ from registry.services.authoring import lifecycle, revisions
 from registry.services.review import reviews, submitting
 from tests import landscape
 from tests.states import shared_fixture
+from tests.wording import wording
 
 Signs = Callable[..., None]
 RENAMED = {"overview": {"purpose": "Something else."}, "sla": {"rto": "PT4H"}}
@@ -74,7 +75,7 @@ def test_a_draft_that_says_so_already_stays_without_an_event(second: Integration
 
 
 def test_what_is_in_force_is_not_restored_into_a_copy_of_itself(second: Integration, ann: Person) -> None:
-    with pytest.raises(Conflict, match=r"1\.1, which is in force, is identical"):
+    with pytest.raises(Conflict, match=wording.pattern("1-1-which-is-in")):
         revisions.restore(second, version(second, "in-force"), by=ann)
     assert Revision.objects.filter(integration=second).count() == 2
 

@@ -111,8 +111,8 @@ def test_the_command_says_who_signed_with_what_meaning(signed: Review) -> None:
     assert "Approver: Zoe Zimmer" in told
     assert wording("its-settings-may-be-served-to") in told
     assert "Release 1 in production, in force" in told
-    assert told.endswith("Unchanged since it was signed.\n")
-    assert said("--all") == "1 versions, all unchanged since they were signed.\n"
+    assert told.endswith(wording("unchanged-since-it-was-signed"))
+    assert said("--all") == wording("1-versions-all-unchanged-since")
 
 
 @pytest.mark.parametrize(("asked", "problem"), [("xyz", "64 hex digits"), ("0" * 64, "Nothing found for")])
@@ -143,7 +143,7 @@ def test_a_bundle_is_checked_with_python_and_the_public_key_alone(signed: Review
     [key] = signing.public_keys().values()
     code, told = checked(folder, "--key", key)
     assert (code, told.count("  ok "), "WRONG" in told) == (0, 24, False)
-    assert told.endswith("Unchanged since it was signed.\n")
+    assert told.endswith(wording("unchanged-since-it-was-signed"))
     assert sorted(str(each.relative_to(folder)) for each in folder.rglob("*.*")) >= ["README.md", "check.py"]
     assert (folder / "document" / "orders-to-payments.md").read_text().startswith("#")
     assert evidence.bundle(signed) == evidence.bundle(signed)
