@@ -8,7 +8,7 @@ from functools import partial
 import jinja2
 from django import template
 from django.conf import settings
-from django.template.defaultfilters import capfirst, pluralize
+from django.template.defaultfilters import pluralize
 from django.utils.safestring import SafeString
 from jinja2.ext import Extension
 
@@ -38,7 +38,6 @@ _templates = jinja2.Environment(
 )
 _templates.filters |= shown.register.filters | definitions.register.filters
 _templates.filters |= {
-    "capfirst": capfirst,
     "pluralize": pluralize,
     "formatted": partial(coloured, language="json", max_length=0),
 }

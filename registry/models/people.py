@@ -13,9 +13,9 @@ from .sql import Sql
 
 INTERNAL_ONLY = ("manage_catalog", "write_any_record")
 """Permissions that have no effect for external users, because they reach beyond their own teams."""
-# Almost every request asks this, and the ORM takes longer to write it than PostgreSQL to answer it.
 NAME_SQL = "coalesce(nullif(trim(first_name || ' ' || last_name), ''), username)"
 """`Person.name` in SQL."""
+# Almost every request asks this, and the ORM takes longer to write it than PostgreSQL to answer it.
 _GRANTED = """
     SELECT codename FROM auth_permission WHERE id = ANY(ARRAY(
         SELECT permission_id FROM registry_person_user_permissions WHERE person_id = %s
