@@ -79,8 +79,8 @@ def made(request: pytest.FixtureRequest, db: None, design_document: dict[str, An
         if step in request.fixturenames:
             farthest = step
     within_s = states.RECENT_S if "just_now" in request.fixturenames else states.STALE_AFTER_S
-    further = next(filter(None, (states.FURTHER.get(each[-1].func) for each in definitions.values())), None)
-    return states.restore(farthest, design_document, within_s=within_s, further=further) if farthest else {}
+    extensions = [found for each in definitions.values() if (found := states.EXTENSIONS.get(each[-1].func))]
+    return states.restore(farthest, design_document, extensions, within_s=within_s) if farthest else {}
 
 
 @pytest.fixture
@@ -118,14 +118,14 @@ def zoe(made: states.Made) -> Person:
     return made.get("zoe") or states.person("zoe")
 
 
-@pytest.fixture
-def ops(made: states.Made) -> Person:
+@states.shared_fixture
+def ops() -> Person:
     """An engineer who will be on call, but has no special rights yet."""
     return landscape.person("ops", "Otto Ops")
 
 
-@pytest.fixture
-def oncall(made: states.Made) -> Person:
+@states.shared_fixture
+def oncall() -> Person:
     """An on-call engineer, who may override settings, redrive messages and reveal masked values."""
     return landscape.person("otto", "Otto Oncall", group="on-call")
 

@@ -5,9 +5,10 @@ its rows.
 import inspect
 import io
 import json
+import math
 import pickle
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from functools import cache
 from typing import Any
@@ -68,25 +69,28 @@ STEPS: dict[str, Callable[[Made], Any]] = {
 """The steps in order. Each one uses the results of the previous ones."""
 NEEDS = {"catalog": ("ada", "cora", "paul", "ivy"), "integration": ("ann",), "approved": ("zoe",)}
 """The users that each step requires."""
-FURTHER: dict[Callable[..., Any], Callable[..., Any]] = {}
-"""The function of each fixture from `shared_fixture`, with the function that creates its value."""
+Extension = Callable[..., Any]
+"""Adds rows to a state, and returns the value of the fixture with its name."""
+EXTENSIONS: dict[Callable[..., Any], Extension] = {}
+"""The extension of each fixture from `shared_fixture`, by the fixture's function."""
 
 
-def shared_fixture(make: Callable[..., Any]) -> Any:
-    """Return a fixture whose rows are stored and restored together with those of the steps that it requests.
+def shared_fixture(extension: Extension) -> Any:
+    """Return a fixture whose rows are stored and restored together with those of the steps.
 
-    It may request steps, their users and `sign`, and must only change the database. If a test has several such fixtures
-    or overrides a step, the others run as usual.
+    It must only change the database. If it requests anything but steps, their users, `sign` and other shared fixtures,
+    it runs in each test.
     """
+    name = extension.__name__
 
     def fixture(made: Made, **needed: Any) -> Any:
-        return made[make.__name__] if make.__name__ in made else make(**needed)
+        return made[name] if name in made else extension(**needed)
 
     vars(fixture)["__signature__"] = inspect.Signature(
-        [inspect.Parameter(name, inspect.Parameter.KEYWORD_ONLY) for name in ("made", *parameters(make))]
+        [inspect.Parameter(each, inspect.Parameter.KEYWORD_ONLY) for each in ("made", *parameters(extension))]
     )
-    FURTHER[fixture] = make
-    return pytest.fixture(fixture, name=make.__name__)
+    EXTENSIONS[fixture] = extension
+    return pytest.fixture(fixture, name=name)
 
 
 def parameters(function: Callable[..., Any]) -> list[str]:
@@ -94,7 +98,9 @@ def parameters(function: Callable[..., Any]) -> list[str]:
 
 
 RECENT_S = 20
-"""The maximum age of a state with the fixture `just_now`, for tests that check relative times on pages."""
+"""The maximum age of a state with the fixture `just_now`, for tests that check relative times on pages. It also
+applies to the rows of extensions.
+"""
 STALE_AFTER_S = 600
 """The maximum age of a state for all other tests."""
 
@@ -104,6 +110,7 @@ class State:
     rows: database.Rows
     made: bytes
     at: float
+    extended_at: float = math.inf
 
 
 _demo: dict[str, database.Rows] = {}
@@ -123,17 +130,24 @@ def forget_caches() -> None:
         client.delete(*keys)
 
 
-def build(farthest: str, document: dict[str, Any], further: Callable[..., Any] | None = None) -> Made:
-    """Run all steps up to this one, using the services. Then run `further`, if these steps are all that it needs."""
+def build(farthest: str, document: dict[str, Any]) -> Made:
+    """Run all steps up to this one, using the services."""
     made: Made = {"design_document": document}
     for step, make in STEPS.items():
         made |= {username: person(username) for username in NEEDS.get(step, ())}
         made[step] = make(made)
         if step == farthest:
             break
-    known = made | ({"sign": signer(made), "just_now": None} if "approved" in made else {})
-    if further and known.keys() >= set(parameters(further)):
-        made[further.__name__] = further(**{name: known[name] for name in parameters(further)})
+    return made
+
+
+def extend(made: Made, extensions: Sequence[Extension]) -> Made:
+    """Run each extension as soon as all that it requests is there."""
+    known = made | {"just_now": None} | ({"sign": signer(made)} if "approved" in made else {})
+    for each in extensions:
+        if each.__name__ not in made and known.keys() >= set(parameters(each)):
+            value = each(**{name: known[name] for name in parameters(each)})
+            return extend(made | {each.__name__: value}, extensions)
     return made
 
 
@@ -147,25 +161,24 @@ def restore_demo() -> None:
 
 
 def restore(
-    farthest: str,
-    document: dict[str, Any],
-    *,
-    within_s: float = STALE_AFTER_S,
-    further: Callable[..., Any] | None = None,
+    farthest: str, document: dict[str, Any], extensions: Sequence[Extension] = (), *, within_s: float = STALE_AFTER_S
 ) -> Made:
-    """Return the same as `build`, from stored rows that are at most `within_s` old. Does nothing if the database
-    already has data.
+    """Return the same as `build` and `extend`, from stored rows that are at most `within_s` old. Does nothing if the
+    database already has data.
     """
     if Event.objects.exists() or Person.objects.exists():
         return {}
     forget_caches()
-    key = (farthest, json.dumps(document, sort_keys=True), further)
-    state = _kept.get(key)
-    if not state or state.at < time.monotonic() - within_s:
-        at = time.monotonic()
-        made = build(farthest, document, further)
-        _kept[key] = State(database.copied_rows(), pickle.dumps(made), at)
-        return made
-    database.put_back(state.rows)
-    again: Made = pickle.loads(state.made)
-    return again
+    steps, now = (farthest, json.dumps(document, sort_keys=True)), time.monotonic()
+    state = _kept.get((*steps, *extensions))
+    if state and now - state.at <= within_s and now - state.extended_at <= RECENT_S:
+        database.put_back(state.rows)
+        again: Made = pickle.loads(state.made)
+        return again
+    if extensions:
+        made = extend(restore(farthest, document, within_s=within_s), extensions)
+        _kept[*steps, *extensions] = State(database.copied_rows(), pickle.dumps(made), _kept[steps].at, now)
+    else:
+        made = build(farthest, document)
+        _kept[steps] = State(database.copied_rows(), pickle.dumps(made), now)
+    return made

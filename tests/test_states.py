@@ -7,10 +7,10 @@ from typing import Any
 import pytest
 from django.db import connection
 
-from registry.models import Integration, Person, Revision
+from registry.dead_letters import payloads
+from registry.models import DeadLetter, DeadLetterSource, Environment, Integration, Person
 from registry.services.audit import events
-from registry.services.authoring import revisions
-from tests import database, landscape, states
+from tests import database, landscape, letters, states
 
 ALWAYS_NEW = re.compile(
     r"""(?<="people":)\[[\d,]+\]|(?<="team_id":)\d+"""
@@ -34,20 +34,31 @@ def without_keys(row: str) -> dict[str, Any]:
     return {name: value for name, value in json.loads(row).items() if name != "id" and not name.endswith("_id")}
 
 
-def next_draft(approved: Integration, ann: Person) -> Revision:
-    return revisions.start_draft(approved, by=ann)
+def source(approved: Integration, ann: Person) -> DeadLetterSource:
+    broker = letters.broker(Environment.objects.get(slug="production"), slug="main")
+    return letters.source(approved, broker, by=ann, place="orders.dead")
 
 
-@pytest.mark.parametrize(("farthest", "further"), [*((each, None) for each in states.STEPS), ("approved", next_draft)])
-def test_a_restored_state_equals_a_newly_built_one(db: None, farthest: str, further: Any) -> None:
+def letter(source: DeadLetterSource) -> DeadLetter:
+    return letters.letter(source, identity="1", position="1", wire_id="evt-1")
+
+
+@pytest.mark.parametrize(
+    ("farthest", "extensions"), [*((each, []) for each in states.STEPS), ("approved", [letter, source])]
+)
+def test_a_restored_state_equals_a_newly_built_one(db: None, farthest: str, extensions: list[states.Extension]) -> None:
     document = landscape.document()
-    built = states.build(farthest, document, further)
-    assert ("next_draft" in built) == bool(further)
+    built = states.extend(states.build(farthest, document), extensions)
     expected = told()
     database.empty()
-    states.restore(farthest, document, further=further)
+    states.restore(farthest, document, extensions)
     database.empty()
-    restored = states.restore(farthest, document, further=further)
+    restored = states.restore(farthest, document, extensions)
     assert told() == expected
     assert events.verify().is_whole
-    assert {name: str(value) for name, value in restored.items()} == {name: str(value) for name, value in built.items()}
+    assert shown(restored) == shown(built)
+    assert [payloads.opened(each).body for each in DeadLetter.objects.all()] == [b'{"order": 1}'] * bool(extensions)
+
+
+def shown(made: states.Made) -> dict[str, str]:
+    return {name: value.wire_id if isinstance(value, DeadLetter) else str(value) for name, value in made.items()}

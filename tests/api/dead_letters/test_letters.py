@@ -25,6 +25,7 @@ from registry.models import (
 )
 from tests import letters
 from tests.api.conftest import Issue, Speak, with_token
+from tests.states import shared_fixture
 from tests.wording import wording
 
 pytestmark = pytest.mark.usefixtures("ann_in_team")
@@ -33,7 +34,7 @@ SOURCES = "/api/v1/dead-letters"
 State = DeadLetter.State
 
 
-@pytest.fixture
+@shared_fixture
 def source(approved: Integration, ops: Person) -> DeadLetterSource:
     production = Environment.objects.get(slug="production")
     at = letters.broker(production, slug="streams")

@@ -11,10 +11,11 @@ from registry.dead_letters import bulk_actions
 from registry.models import DeadLetter, DeadLetterSource, Environment, Integration, Person
 from tests import letters
 from tests.console.browsing import browse, form, text
+from tests.states import shared_fixture
 from tests.wording import wording
 
 
-@pytest.fixture
+@shared_fixture
 def source(approved: Integration, ops: Person) -> DeadLetterSource:
     return letters.source(approved, letters.broker(Environment.objects.get(slug="production")), by=ops)
 

@@ -10,6 +10,7 @@ from registry.models import DeadLetterSource, Environment, Integration, Person
 from tests import letters
 from tests.console.browsing import browse, text
 from tests.registry.dead_letters.failure_headers import samples
+from tests.states import shared_fixture
 from tests.wording import wording
 
 pytestmark = pytest.mark.usefixtures("ann_in_team")
@@ -28,7 +29,7 @@ SPRING = (
 )
 
 
-@pytest.fixture
+@shared_fixture
 def source(approved: Integration, ops: Person) -> DeadLetterSource:
     production = Environment.objects.get(slug="production")
     return letters.source(approved, letters.broker(production), by=ops, place="orders.events.dead")

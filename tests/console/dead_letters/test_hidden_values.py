@@ -29,6 +29,7 @@ from tests import letters
 from tests.console.browsing import browse, text
 from tests.letters import taken
 from tests.registry.dead_letters.redrives import redriving
+from tests.states import shared_fixture
 from tests.wording import wording
 
 pytestmark = pytest.mark.usefixtures("ann_in_team")
@@ -58,7 +59,7 @@ def hide(source: DeadLetterSource, masked: list[str], *, by: Person) -> None:
     source.refresh_from_db()
 
 
-@pytest.fixture
+@shared_fixture
 def source(approved: Integration, ann: Person) -> DeadLetterSource:
     return letters.source(approved, letters.broker(Environment.objects.get(slug="production")), by=ann)
 

@@ -24,6 +24,7 @@ from registry.models import (
 from tests import letters
 from tests.console.browsing import browse
 from tests.registry.dead_letters.redrives import redriving
+from tests.states import shared_fixture
 
 ODD = re.compile("[\x00-\x08\x0b-\x1f\x7f-\x9f\u200b-\u200f\u202a-\u202e\u2066-\u2069]")
 WHERE = ("wire_id", "ordering_key", "reason", "error_class", "message", "origin", "event_type", "content_type")
@@ -43,7 +44,7 @@ def design_document() -> dict[str, Any]:
     return redriving.document("orders.events")
 
 
-@pytest.fixture
+@shared_fixture
 def source(approved: Integration, ann: Person) -> DeadLetterSource:
     at, said = letters.broker(Environment.objects.get(slug="production")), {"trouble": hostile("source.trouble")}
     made = letters.source(approved, at, by=ann, searchable=["tenant"], open_since=timezone.now(), **said)
@@ -60,7 +61,7 @@ def letter(of: DeadLetterSource, **more: Any) -> DeadLetter:
     return made
 
 
-@pytest.fixture
+@shared_fixture
 def dead(source: DeadLetterSource) -> DeadLetter:
     """An open message whose ordering key was processed further without it."""
     return letter(source, wire_id="evt-of-it", died_at=timezone.now() - timedelta(hours=1))

@@ -11,6 +11,7 @@ from registry.dead_letters.masking import HIDDEN
 from registry.models import DeadLetter, DeadLetterSource, Environment, Event, Integration, Person
 from tests import database, landscape, letters
 from tests.console.browsing import browse, text
+from tests.states import shared_fixture
 from tests.wording import wording
 
 pytestmark = pytest.mark.usefixtures("ann_in_team")
@@ -18,13 +19,13 @@ pytestmark = pytest.mark.usefixtures("ann_in_team")
 SECRET = "cora@example.com"
 
 
-@pytest.fixture
+@shared_fixture
 def source(approved: Integration, ops: Person) -> DeadLetterSource:
     production = Environment.objects.get(slug="production")
     return letters.source(approved, letters.broker(production), by=ops, place="orders.events.dead", masked=["email"])
 
 
-@pytest.fixture
+@shared_fixture
 def letter(source: DeadLetterSource) -> DeadLetter:
     body = json.dumps({"email": SECRET, "total": "83,96", "note": "\u202egnp"}, ensure_ascii=False).encode()
     return letters.letter(source, body=body, headers=[("tenant", "blue"), ("gone", "x"), ("email", SECRET)])

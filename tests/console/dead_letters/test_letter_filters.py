@@ -11,6 +11,7 @@ from django.utils import timezone
 from registry.models import DeadLetter, DeadLetterSource, Environment, Integration, Person
 from tests import letters
 from tests.console.browsing import browse, text
+from tests.states import shared_fixture
 
 pytestmark = pytest.mark.usefixtures("ann_in_team")
 
@@ -20,14 +21,14 @@ def by_ann(ann: Person) -> Client:
     return browse(ann)
 
 
-@pytest.fixture
+@shared_fixture
 def source(approved: Integration, ops: Person) -> DeadLetterSource:
     production = Environment.objects.get(slug="production")
     at = letters.broker(production)
     return letters.source(approved, at, by=ops, masked=["email"], searchable=["tenant", "x-region", "a=b"])
 
 
-@pytest.fixture
+@shared_fixture
 def wanted(source: DeadLetterSource, ann: Person) -> DeadLetter:
     """A message that matches all filters below, in addition to one that matches none."""
     letters.letter(source, died_at=timezone.now().replace(year=2020), message="Nothing")

@@ -16,6 +16,7 @@ from registry.models import DeadLetter, DeadLetterSource, DepthReading, Environm
 from registry.services.authoring import integrations
 from tests import letters
 from tests.console.browsing import browse, form, text
+from tests.states import shared_fixture
 from tests.wording import wording
 
 pytestmark = pytest.mark.usefixtures("ann_in_team")
@@ -29,7 +30,7 @@ def by_ann(ann: Person) -> Client:
     return browse(ann)
 
 
-@pytest.fixture
+@shared_fixture
 def source(approved: Integration, ops: Person) -> DeadLetterSource:
     production = Environment.objects.get(slug="production")
     return letters.source(approved, letters.broker(production), by=ops, place="orders.events.dead", masked=["email"])

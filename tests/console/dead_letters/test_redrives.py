@@ -25,6 +25,7 @@ from registry.models import (
 from tests import landscape, letters
 from tests.console.browsing import form, text
 from tests.registry.dead_letters.redrives import redriving
+from tests.states import shared_fixture
 from tests.wording import wording
 
 TOPIC = "orders.events"
@@ -38,13 +39,13 @@ def design_document() -> dict[str, Any]:
     return redriving.document(TOPIC)
 
 
-@pytest.fixture
+@shared_fixture
 def oncall(ops: Person) -> Person:
     ops.groups.add(landscape.group_of("on-call"))
     return ops
 
 
-@pytest.fixture
+@shared_fixture
 def source(approved: Integration, oncall: Person) -> DeadLetterSource:
     return letters.source(approved, letters.broker(Environment.objects.get(slug="production")), by=oncall, topic=TOPIC)
 

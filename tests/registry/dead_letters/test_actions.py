@@ -13,6 +13,7 @@ from registry.errors import Conflict, Invalid, NotAllowed
 from registry.models import DeadLetter, DeadLetterSource, Environment, Event, Integration, Payload, Person
 from tests import landscape
 from tests import letters as made
+from tests.states import shared_fixture
 from tests.wording import wording
 
 State = DeadLetter.State
@@ -24,13 +25,13 @@ def _books_balance(db: None) -> Iterator[None]:
     assert ledger.imbalance() == 0
 
 
-@pytest.fixture
+@shared_fixture
 def oncall(ops: Person) -> Person:
     ops.groups.add(landscape.group_of("on-call"))
     return ops
 
 
-@pytest.fixture
+@shared_fixture
 def source(approved: Integration, oncall: Person) -> DeadLetterSource:
     return made.source(approved, made.broker(Environment.objects.get(slug="production")), by=oncall)
 

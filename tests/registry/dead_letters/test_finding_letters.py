@@ -18,10 +18,11 @@ from registry.dead_letters.redrives.selector import Selector
 from registry.errors import Invalid
 from registry.models import NOBODY, DeadLetter, DeadLetterSource, Environment, Integration, LetterWords, Person, pages
 from tests import database, letters
+from tests.states import shared_fixture
 from tests.wording import wording
 
 
-@pytest.fixture
+@shared_fixture
 def source(approved: Integration, ops: Person) -> DeadLetterSource:
     production = Environment.objects.get(slug="production")
     return letters.source(approved, letters.broker(production), by=ops, searchable=["tenant", "customer.id"])

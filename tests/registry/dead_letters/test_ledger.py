@@ -9,6 +9,7 @@ from django.utils import timezone
 from registry.dead_letters import ledger
 from registry.models import DeadLetter, DeadLetterSource, Environment, Integration, Person
 from tests import letters
+from tests.states import shared_fixture
 
 State = DeadLetter.State
 NEXT: dict[str, frozenset[str]] = {
@@ -31,7 +32,7 @@ NEXT: dict[str, frozenset[str]] = {
 """The permitted transitions from each state."""
 
 
-@pytest.fixture
+@shared_fixture
 def source(approved: Integration, ops: Person) -> DeadLetterSource:
     production = Environment.objects.get(slug="production")
     return letters.source(approved, letters.broker(production), by=ops)

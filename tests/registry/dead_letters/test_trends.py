@@ -17,9 +17,10 @@ from registry.models import (
     Integration,
 )
 from tests import letters
+from tests.states import shared_fixture
 
 
-@pytest.fixture
+@shared_fixture
 def source(approved: Integration) -> DeadLetterSource:
     return letters.source(approved, letters.broker(Environment.objects.get(slug="production")))
 

@@ -12,6 +12,7 @@ from registry.errors import Conflict, Invalid, NotAllowed
 from registry.models import DeadLetter, DeadLetterSource, Environment, Event, Integration, PayloadEdit, Person
 from tests import landscape
 from tests import letters as made
+from tests.states import shared_fixture
 from tests.wording import wording
 
 ENVELOPE = {"specversion": "1.0", "id": "evt-1", "source": "/orders", "type": "order.placed"}
@@ -25,19 +26,19 @@ def _books_balance(db: None) -> Iterator[None]:
     assert ledger.imbalance() == 0
 
 
-@pytest.fixture
+@shared_fixture
 def oncall(ops: Person) -> Person:
     ops.groups.add(landscape.group_of("on-call"))
     return ops
 
 
-@pytest.fixture
+@shared_fixture
 def source(approved: Integration, oncall: Person) -> DeadLetterSource:
     at = made.broker(Environment.objects.get(slug="production"))
     return made.source(approved, at, by=oncall, masked=["email"])
 
 
-@pytest.fixture
+@shared_fixture
 def letter(source: DeadLetterSource) -> DeadLetter:
     return made.letter(source, body=body(email="ann@example.com", total=1), headers=HEADERS)
 
