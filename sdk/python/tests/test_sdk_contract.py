@@ -4,11 +4,13 @@ import os
 import sys
 from pathlib import Path
 
+import httpx
 import integration_registry
 import pytest
 import sdk_contract
 from sdk_contract.__main__ import run
 from sdk_contract.cases import CASES
+from sdk_contract.registry import Registry
 
 CONTRACT = Path(sdk_contract.__file__).parents[1]
 # Only the calls, to keep this fast. To run every case, use the command itself: python -m sdk_contract.
@@ -43,3 +45,11 @@ def test_an_sdk_that_obeys_nothing_fails() -> None:
     results = list(run(command("naive"), cases, {}, jobs=8))
     assert [each.case.name for each in results if not each.problem] == []
     assert len(results) == len(needs_more)
+
+
+def test_a_stopped_registry_does_not_answer_on_a_connection_that_was_kept_alive(registry: Registry) -> None:
+    with httpx.Client(base_url=registry.url) as client:
+        assert client.get("/api/v1/keys").status_code == 200
+        registry.stop()
+        with pytest.raises(httpx.TransportError):
+            client.get("/api/v1/keys")
