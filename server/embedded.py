@@ -15,7 +15,7 @@ from server.unprivileged import own_folder, unprivileged
 
 # Faster settings for tests, whose data does not have to survive a power failure.
 FORGETFUL = (
-    *("fsync=off", "synchronous_commit=off", "full_page_writes=off", "max_connections=200"),
+    *("fsync=off", "synchronous_commit=off", "full_page_writes=off", "max_connections=400"),
     *("autovacuum=off", "wal_level=minimal", "max_wal_senders=0"),
     # Without autovacuum, every search would read up to 4 MB of entries that earlier tests rolled back.
     "gin_pending_list_limit=64kB",
