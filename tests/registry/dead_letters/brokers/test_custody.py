@@ -170,7 +170,7 @@ def dead_in(quorum: QuorumWorld, place: Place, count: int, *, expired: bool) -> 
             channel.basic_publish("", before.name, TWIN[0], pika.BasicProperties(expiration="1" if expired else None))
         if not expired:
             taken = channel.consume(before.name, inactivity_timeout=5)
-            for (method, _, _), _ in zip(taken, range(count), strict=False):
+            for method, _, _ in itertools.islice(taken, count):
                 channel.basic_reject(method.delivery_tag, requeue=False)
     eventually(lambda: quorum.state(place) == there + count)
 
