@@ -11,7 +11,7 @@ from pathlib import Path
 import pytest
 
 FILE = Path(__file__).with_suffix(".json")
-LONG_S = 0.15
+LONG_S = 0.1
 """Tests that take at least this long count as slow, and are listed in the file."""
 USUAL_S = 0.04
 recorded: dict[str, list[float]] = defaultdict(list)
