@@ -38,6 +38,8 @@ TIMEOUTS = {"connect": 5.0, "read": 300.0, "write": 60.0, "pool": 60.0}
 WAIT_FOR_WEB_S = 3.5
 Headers = list[tuple[bytes, bytes]]
 AWAY = "The console is restarting. Live settings are still served."
+SLOW = "The request took too long."
+MALFORMED = "The request's headers are invalid."
 
 
 class PassedOn:
@@ -63,6 +65,12 @@ class PassedOn:
         except (httpcore.RemoteProtocolError, httpcore.ReadError) as problem:
             log.warning("the web process ended an answer: %s", problem)
             await _answer(send, 502, *_away(scope["path"]))
+        except (httpcore.ReadTimeout, httpcore.WriteTimeout) as problem:
+            log.warning("the web process did not answer in time: %r", problem)
+            await _answer(send, 504, *_problem(scope["path"], "not-ready", SLOW, status=504))
+        except httpcore.LocalProtocolError:
+            # The error is not logged, because it can quote a header with a token.
+            await _answer(send, 400, *_problem(scope["path"], "malformed", MALFORMED))
 
     async def _is_answered(self, scope: HTTPScope, receive: ASGIReceiveCallable, send: ASGISendCallable) -> bool:
         """Try the web processes in turn. If none is available, retry for a while, since one may be starting."""
@@ -85,6 +93,10 @@ class PassedOn:
                 except (httpcore.ConnectError, httpcore.ConnectTimeout):
                     # Nothing was sent yet, so the next process can be tried.
                     continue
+                except (httpcore.ReadTimeout, httpcore.WriteTimeout) as problem:
+                    if has_begun:
+                        raise ConnectionAbortedError("the web process stalled in the middle of an answer") from problem
+                    raise
                 except (httpcore.RemoteProtocolError, httpcore.ReadError) as problem:
                     if has_begun:
                         raise ConnectionAbortedError("the web process ended in the middle of an answer") from problem
@@ -124,7 +136,7 @@ def _target(scope: HTTPScope) -> bytes:
 def _passed_on(scope: HTTPScope) -> Headers:
     client = scope["client"]
     # Headers with an underscore are dropped, because the web process could not tell them from those with a hyphen.
-    kept = [(n, v) for n, v in _end_to_end(scope["headers"]) if n.lower() != PEER and b"_" not in n]
+    kept = [(n, v.rstrip(b" \t")) for n, v in _end_to_end(scope["headers"]) if n.lower() != PEER and b"_" not in n]
     if _is_chunked(scope):
         kept.append((b"transfer-encoding", b"chunked"))
     return [*kept, (PEER, client[0].encode() if client else b"")]
@@ -161,6 +173,12 @@ def _away(path: str) -> tuple[bytes, bytes]:
     if path.startswith("/api/"):
         return document("not-ready", path, AWAY), MEDIA_TYPE.encode()
     return f"{AWAY} Try again in a moment.\n".encode(), b"text/plain; charset=utf-8"
+
+
+def _problem(path: str, name: str, detail: str, *, status: int | None = None) -> tuple[bytes, bytes]:
+    if path.startswith("/api/"):
+        return document(name, path, detail, status=status), MEDIA_TYPE.encode()
+    return f"{detail}\n".encode(), b"text/plain; charset=utf-8"
 
 
 async def _answer(send: ASGISendCallable, status: int, body: bytes, kind: bytes, *more: tuple[bytes, bytes]) -> None:

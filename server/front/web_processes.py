@@ -57,16 +57,18 @@ class Webs:
     async def in_turn(self) -> list[Web]:
         """Return all web processes, starting with a different one for each request."""
         found = sockets(self.base)
-        for gone in self.known.keys() - set(found):
-            await self.known.pop(gone).leave()
+        # Other requests use the list during every `await`, so it is changed before the first one.
+        gone = [self.known.pop(each) for each in self.known.keys() - set(found)]
         for new in set(found) - self.known.keys():
             self.known[new] = Web(new)
         webs = [self.known[each] for each in found]
+        for web in gone:
+            await web.leave()
         first = next(self.turn) % len(webs) if webs else 0
         return webs[first:] + webs[:first]
 
     async def aclose(self) -> None:
-        for web in self.known.values():
+        for web in list(self.known.values()):
             await web.pool.aclose()
 
 

@@ -45,6 +45,9 @@ class Behind(BaseHTTPRequestHandler):
         if self.path == "/dropped":
             self.close_connection = True
             return
+        if self.path.endswith("/silent"):
+            self.rfile.read()
+            return
         told = json.dumps(heard).encode()
         self.send_response(200)
         self.send_header("Content-Type", "application/json")

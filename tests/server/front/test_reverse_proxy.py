@@ -7,6 +7,7 @@ from typing import Any
 
 import pytest
 
+from server.front import reverse_proxy
 from server.wsgi import told_by_the_front
 from tests.server.front.conftest import Front, Reader, get
 
@@ -81,6 +82,21 @@ def test_a_web_process_that_is_away_is_said_so_while_settings_are_served(front: 
     assert (status, headers["content-type"], headers["retry-after"]) == (503, "application/problem+json", "2")
     assert json.loads(body)["type"] == "/api/problems/not-ready"
     assert front.ask(get("/healthz/settings"))[0] == 200
+
+
+def test_a_web_process_that_does_not_answer_in_time_is_a_gateway_timeout(front: Front, monkeypatch) -> None:
+    monkeypatch.setitem(reverse_proxy.TIMEOUTS, "read", 0.05)
+    status, headers, body = front.ask(get("/api/v1/silent"))
+    assert (status, headers["content-type"], json.loads(body)["status"]) == (504, "application/problem+json", 504)
+
+
+def test_a_request_with_two_hosts_is_refused(front: Front) -> None:
+    status, _, body = front.ask(get("/api/v1/integrations", Host="other"))
+    assert (status, json.loads(body)["type"]) == (400, "/api/problems/malformed")
+
+
+def test_spaces_after_the_value_of_a_header_are_dropped(front: Front) -> None:
+    assert ["x-some", "a b"] in json.loads(front.ask(get("/", X_Some="a b \t"))[2])["headers"]
 
 
 def test_metrics_tell_of_the_front_too(front: Front) -> None:

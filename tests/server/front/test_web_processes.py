@@ -1,0 +1,28 @@
+"""The front's list of web processes, while they start and stop."""
+
+import asyncio
+import threading
+
+from server.front.web_processes import Webs
+from tests.server.front.conftest import Behind, Web
+
+
+def test_simultaneous_requests_find_the_remaining_process_after_several_have_stopped(tmp_path):
+    servers = [Web(str(tmp_path / f"web-{name}.sock"), Behind) for name in "abc"]
+    webs = Webs(tmp_path / "web.sock")
+
+    async def after_two_have_stopped():
+        for web in await webs.in_turn():
+            await web.pool.request("GET", "http://web/")
+        for name in "ab":
+            (tmp_path / f"web-{name}.sock").unlink()
+        try:
+            return await asyncio.gather(webs.in_turn(), webs.in_turn())
+        finally:
+            await webs.aclose()
+
+    for server in servers:
+        threading.Thread(target=server.handle_request, daemon=True).start()
+    with servers[0], servers[1], servers[2]:
+        offered = asyncio.run(after_two_have_stopped())
+    assert offered == [[webs.known[tmp_path / "web-c.sock"]]] * 2
