@@ -14,11 +14,13 @@ from tests.wording import FILE, wording
 
 ALIKE = 0.55
 """The minimum similarity of two texts, above which one counts as a new wording of the other."""
+NUMBER = re.compile(r"(?<![\w.,:/-])(?<!U\+)(?<!ISO )(?<!RFC )\d+(?:[,.:-]\d+)*(?![\w/]|[,.:-]\d)")
+"""A number, version or time that isn't part of a name, such as p99 or UTF-8."""
 compared: list[object] = []
 
 
 def pytest_runtest_setup(item):
-    wording.asked = {}
+    wording.asked.clear()
     compared.clear()
 
 
@@ -46,12 +48,12 @@ def reworded(item, error):
     """Return the new wording of each text that the test expected and didn't find."""
     seen = [*strings(compared), *said_by(error), *shown_by(item)]
     given = set(strings(getattr(item, "callspec", None) and item.callspec.params))
-    wanted = wording.asked | {key: {} for key, text in wording.texts.items() if text in given}
     found = {}
-    for key, values in wanted.items():
-        text = wording.texts[key].format(**values)
-        if not any(text in each for each in seen if each != text) and (now := closest(text, seen)):
-            found[key] = template(now, values)
+    for text in wording.asked | (given & wording.uses.keys()):
+        use = wording.uses[text]
+        now = None if any(text in each for each in seen if each != text) else closest(text, seen)
+        if now and (new := template(now, use.numbers, use.values)):
+            found[use.key] = new
     return found
 
 
@@ -113,9 +115,17 @@ def candidates(text, whole):
                 yield " ".join(words[start:end])
 
 
-def template(text, values):
-    """Replace the test's values in a text by their placeholders."""
+def template(text, numbers, values):
+    """Replace the test's numbers and values in a text by their placeholders. Return None if they have changed."""
     escaped = text.replace("{", "{{").replace("}", "}}")
     for name, value in values.items():
+        if str(value) not in escaped:
+            return None
         escaped = escaped.replace(str(value), f"{{{name}}}", 1)
-    return escaped
+    numbered, found = without_numbers(escaped)
+    return numbered if found == list(map(str, numbers)) else None
+
+
+def without_numbers(text):
+    """Return the text with a placeholder for each number, and the numbers."""
+    return NUMBER.sub("{}", text), NUMBER.findall(text)

@@ -4,7 +4,7 @@ import ast
 import re
 from pathlib import Path
 
-from tests.rewording import closest, template
+from tests.rewording import NUMBER, closest, template, without_numbers
 from tests.wording import wording
 
 HERE = Path(__file__).parent
@@ -18,7 +18,8 @@ def test_no_test_holds_a_sentence_that_stands_in_the_file():
         f"{path.relative_to(HERE)}:{node.lineno}: {node.value}"
         for path, source in SOURCES.items()
         for node in ast.walk(ast.parse(source))
-        if isinstance(node, ast.Constant) and node.value in sentences and path != Path(__file__)
+        if isinstance(node, ast.Constant) and isinstance(node.value, str) and path != Path(__file__)
+        if without_numbers(node.value)[0] in sentences
     ]
     assert held == []
 
@@ -29,6 +30,10 @@ def test_every_sentence_is_used():
     assert used == set(wording.texts)
 
 
+def test_numbers_stay_in_the_tests():
+    assert [text for text in wording.texts.values() if NUMBER.search(text)] == []
+
+
 def test_a_reworded_sentence_is_found_in_what_a_page_says_now():
     page = "Draft 0.1 Not saved: 2 problems to fix first. Save Discard. 2 problems are listed below."
     assert closest("Not saved: 2 problems to correct first.", [page]) == "Not saved: 2 problems to fix first."
@@ -37,4 +42,11 @@ def test_a_reworded_sentence_is_found_in_what_a_page_says_now():
 
 
 def test_what_a_test_fills_in_is_a_name_again():
-    assert template("{Ann} signed as author.", {"name": "author"}) == "{{Ann}} signed as {name}."
+    assert template("{Ann} signed as author.", (), {"name": "author"}) == "{{Ann}} signed as {name}."
+    assert template("The p99 of 1.1 is 2,500 ms.", ("1.1", "2,500"), {}) == "The p99 of {} is {} ms."
+
+
+def test_a_text_with_other_numbers_or_values_is_no_new_wording():
+    assert template("Will be sent 2 Skipped 3", (3, 2), {}) is None
+    assert template("Will be sent 3 Skipped 2", (3,), {}) is None
+    assert template("Signed as approver.", (), {"name": "author"}) is None

@@ -75,7 +75,7 @@ def test_among_several_who_write_a_word_of_one_does_not_wait_for_the_others(
 
 def test_a_proposed_value_waits_with_what_it_is(review: Review, ann: Person, cora: Person) -> None:
     threads.open_thread(review.revision, path=RETRIES, text="", proposal=1, by=cora)
-    assert wording("cora-cole-proposes-1-reply") in text(home(ann))
+    assert wording("cora-cole-proposes", 1) in text(home(ann))
 
 
 def test_what_was_approved_waits_for_no_answer(
@@ -102,7 +102,7 @@ def test_what_one_looked_at_or_signed_comes_back_when_others_change_it(
     second = submitting.submit(fresh, by=ann, if_match=fresh.etag, change_note="Second")
     threads.open_thread(second.revision, path="sla", text="See?", by=ann)
     page = home(cora)
-    assert wording("orders-to-payments-0-2-a") in text(page)
+    assert wording("orders-to-payments-a-new-round", "0.2", "0.1", 1) in text(page)
     assert f'href="{WHERE}?since=seen"' in page.content.decode()
     looks(cora)
     assert [waits(each)["changed"] for each in (cora, paul)] == [0, 1]
@@ -134,7 +134,7 @@ def test_the_inbox_counts_what_it_does_not_show_and_costs_the_same(
             threads.open_thread(review.revision, path="sla", text="Why?", by=cora)
         with django_assert_num_queries(14):
             page = client.get("/")
-    assert wording("the-20-oldest-of-each-kind") in text(page)
+    assert wording("the-oldest-of-each-kind-are", 20) in text(page)
     assert len(page.context["to_answer"].rows) == 20
 
 

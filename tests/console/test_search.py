@@ -31,7 +31,7 @@ def links(page: Any) -> list[str]:
 def test_what_was_found_is_grouped_marked_and_linked(approved: Integration, by_ann: Client) -> None:
     page = by_ann.get(reverse("search"), {"q": "create"})
     assert links(page) == ["/integrations/orders-to-payments/#contract-1-operation-1"]
-    assert wording("operations-1-post-payments-orders") in text(page)
+    assert wording("operations-post-payments-orders", 1) in text(page)
     assert "<mark>create</mark>-payment" in page.content.decode()
 
 
@@ -132,7 +132,7 @@ def test_of_many_the_rest_is_one_link_away(by_ann: Client, ann: Person) -> None:
     assert 'href="/search/?q=payments+in%3Atopics"' in page.content.decode()
     page = by_ann.get("/search/?q=payments+in%3Atopics")
     assert len(links(page)) == 50
-    assert wording("these-are-the-best-50-another") in text(page)
+    assert wording("showing-the-best-add-a-word", 50) in text(page)
     assert 'href="/search/?q=payments"' in page.content.decode()
 
 

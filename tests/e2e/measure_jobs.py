@@ -71,7 +71,7 @@ def roll_back(hands):
     hands.use(link(hands, "Roll back.* in Production"), palette="ro")
     hands.write(page.get_by_label("Reason"), "Payments is overloaded")
     hands.use(button(hands, "Roll back to"))
-    hands.see(page.get_by_text(wording("production-serves-1-0-again-as")))
+    hands.see(page.get_by_text(wording("production-serves-again-as", "1.0")))
 
 
 def redrive(hands):

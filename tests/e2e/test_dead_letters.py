@@ -78,7 +78,7 @@ def test_a_refusal_stays_where_the_page_would_have_refreshed_it_away(
     page.get_by_label("Reason").evaluate("each => { each.maxLength = 600; each.value += '\\nyz'; }")
     page.get_by_role("button", name="Cancel").click()
     refusal = page.get_by_role("alert")
-    expect(refusal).to_contain_text(wording("reason-is-longer-than-500-2"))
+    expect(refusal).to_contain_text(wording("reason-is-longer-than-characters", 500))
     page.evaluate("document.activeElement.blur()")
     page.wait_for_timeout(4_500)
     expect(refusal).to_be_visible()

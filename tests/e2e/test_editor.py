@@ -104,7 +104,7 @@ def test_values_that_cannot_be_kept_are_said_and_kept(visit: Callable[..., Page]
     field(page, "sla.rto").fill("soon")
     field(page, "sla.rpo").fill("late")
     field(page, "sla.rpo").blur()
-    expect(state(page)).to_have_text(wording("not-saved-2-values-cannot-be"), use_inner_text=True)
+    expect(state(page)).to_have_text(wording("saved-except-for-values", 2), use_inner_text=True)
     expect(page.locator("#f-sla-rto-notes")).to_contain_text(wording("is-not-an-iso-8601-duration"))
     page.keyboard.press("Control+s")
     expect(field(page, "sla.rto")).to_be_focused()
@@ -355,7 +355,7 @@ def test_rows_of_a_spreadsheet_are_pasted_and_taken_back_in_one_step(visit: Call
     pasted(page, "parties.1.role", "Consumer\tledger\nprovider\tbroker\tmessaging\tm@example.com\tmore\n")
     expect(field(page, "parties.2.system")).to_have_value("broker")
     expect(field(page, "parties.1.role")).to_be_focused()
-    expect(page.locator(".said")).to_contain_text(wording("pasted-2-rows-1-of-them-2"))
+    expect(page.locator(".said")).to_contain_text(wording("pasted-rows-of-them-new-not", 2, 1, 1))
     expect(state(page)).to_have_text(SAVED, use_inner_text=True)
     assert saved()["parties"][2] == {
         "role": "provider",
@@ -367,7 +367,7 @@ def test_rows_of_a_spreadsheet_are_pasted_and_taken_back_in_one_step(visit: Call
     expect(field(page, "parties.1.system")).to_have_value("payment-service")
     expect(field(page, "parties.2.system")).to_have_count(0)
     pasted(page, "parties.0.system", "\n".join(f"s-{row}" for row in range(10_000)))
-    expect(page.locator(".said")).to_contain_text(wording("nothing-was-pasted-10-000-rows-2"))
+    expect(page.locator(".said")).to_contain_text(wording("nothing-was-pasted-rows-exceed-2", "10,000"))
     pasted(page, "parties.0.system", "x\t" * 600_000)
     expect(page.locator(".said")).to_have_text(wording("nothing-was-pasted-that-is"))
     expect(field(page, "parties.0.system")).to_have_value("order-service")
@@ -392,7 +392,7 @@ def test_more_than_the_server_takes_is_said_and_kept(visit: Callable[..., Page])
     page.evaluate("""document.querySelector("[name='overview.purpose']").value = "x".repeat(2100000)""")
     field(page, "overview.project").fill("Too long")
     field(page, "overview.project").blur()
-    expect(state(page)).to_contain_text(wording("that-is-more-than-this-page"))
+    expect(state(page)).to_contain_text(wording("the-form-is-larger-than-the", 2))
     assert page.evaluate("""document.querySelector("[name='overview.purpose']").value.length""") == 2_100_000
 
 

@@ -75,7 +75,7 @@ def test_a_sparse_public_file_asks_only_for_what_it_does_not_say(visit: Visit, p
     expect(page.locator("#own-note")).to_have_text("")
     page.get_by_role("button", name="Create integration").click()
 
-    expect(page.get_by_text(wording("4-things-are-still-to-be"))).to_be_visible()
+    expect(page.get_by_text(wording("fix-errors-before-you-submit", 4))).to_be_visible()
     expect(page.locator("[name='topics.0.partitions']")).to_be_focused()
     picture(page, "import-first-missing")
     for number in range(4):
@@ -103,7 +103,7 @@ def test_what_became_of_each_line_can_be_looked_up(visit: Visit, picture: Pictur
     expect(page.get_by_text("customer-app", exact=False).first).to_be_attached()
     settled(page)
     page.get_by_role("link", name="line 32").click()
-    expect(page.locator("tr.is-meant")).to_contain_text(wording("409-the-usual-action-for-this"))
+    expect(page.locator("tr.is-meant")).to_contain_text(wording("the-usual-action-for-this", 409))
     picture(page, "import-source")
     assert violations(page) == []
 
@@ -114,7 +114,7 @@ def test_without_javascript_a_text_is_pasted_looked_at_and_taken(visit: Visit) -
     page.get_by_text(wording("or-paste-its-text")).click()
     page.get_by_label("Text of the file").fill("openapi: 3.1.0\npaths: *x")
     page.get_by_role("button", name="Preview import").click()
-    expect(page.get_by_text(wording("line-2-column-8-an-alias"))).to_be_visible()
+    expect(page.get_by_text(wording("line-column-x-refers-to-an", 2, 8))).to_be_visible()
     page.get_by_label("Text of the file").fill((OWN / "orders.openapi.yaml").read_text())
     page.get_by_role("button", name="Preview import").click()
     page.get_by_label("Consumer system").fill("customer-app")

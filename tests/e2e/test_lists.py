@@ -91,7 +91,7 @@ def test_without_scripts_rows_are_ticked_and_sent(
         page.get_by_role("button", name="Owner…").click()
         page.get_by_label("Owner").fill("ann")
         page.get_by_role("button", name="Set owner of 1 integration").click()
-        expect(page.get_by_text(wording("1-integration-is-given-that"))).to_be_visible()
+        expect(page.get_by_text(wording("integration-assigned-to-that", 1))).to_be_visible()
         page.get_by_label("All results").check()
         page.get_by_role("button", name="Tag…", exact=True).click()
         expect(page.get_by_role("heading", name="Tag 6 integrations")).to_be_visible()

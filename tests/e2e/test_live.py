@@ -102,11 +102,11 @@ def test_without_scripts_a_release_is_rolled_back(live_server: Any, browser: Bro
         page.goto(f"{live_server.url}{LIVE}")
         page.get_by_role("link", name="Refresh").click()
         page.get_by_role("link", name="Releases and rolling back").click()
-        page.get_by_role("link", name=wording("roll-back-to-release-2")).click()
+        page.get_by_role("link", name=wording("roll-back-to-release-in", 2)).click()
         expect(page.get_by_text(wording("worst-case-time-per-call"))).to_be_visible()
         page.get_by_label("Reason").fill("Payments is overloaded")
         page.get_by_role("button", name="Roll back to 1.0").click()
-        expect(page.get_by_text(wording("production-serves-1-0-again-as"))).to_be_visible()
+        expect(page.get_by_text(wording("production-serves-again-as", "1.0"))).to_be_visible()
 
 
 def test_a_rollout_is_started_and_rolled_back(

@@ -41,7 +41,7 @@ def test_each_page_of_a_printed_record_says_whose_it_is_which_version_and_its_nu
         assert f"sha256 {approved.current.content_hash}" in text
         assert f"{number} of {len(others) + 1}" in text
     for text in others:
-        assert " ".join(text.split("\n")[0].split()) == wording("orders-to-payments-version-1-0")
+        assert " ".join(text.split("\n")[0].split()) == wording("orders-to-payments-version", "1.0")
     whole = "\n".join([first, *others])
     assert "Contents" not in whole and "Sign out" not in whole
 

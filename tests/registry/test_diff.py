@@ -175,7 +175,7 @@ def test_limits_and_the_breaker_are_said_in_numbers() -> None:
     new = changed("contracts", 0, "policy", "rate_limit", "requests_per_minute", to=300)
     new["contracts"][0]["policy"]["circuit_breaker"]["open_seconds"] = 10
     assert consequences(new) == [
-        wording("payments-api-the-breaker-stays"),
+        wording("payments-api-the-breaker-stays", 30, 10, "0.33"),
         f"payments-api: {wording('calls-allowed-per-minute')} 600 → 300 (−50 %)",
         f"payments-api: {wording('calls-per-minute-at-worst')} 1,200 → 600 (−50 %)",
     ]
@@ -215,7 +215,7 @@ OPERATION = ("contracts", 0, "operations", 0)
     ("path", "to", "said", "breaking"),
     [
         (("contracts", 0, "definition", "proto"), PROTO.replace("id = 1", "id = 2"),
-         wording("api-id-id-has-the"), True),
+         wording("api-id-id-has-the-number", 2, 1), True),
         (("contracts", 0, "definition", "proto"), PROTO.replace("}", "rpc Put (Id) returns (Id); }", 1),
          wording("api-s-put-can-now"), False),
         (("contracts", 0, "definition", "proto"), PROTO.replace("{ string", "{ /* A name. */ string"), "", False),

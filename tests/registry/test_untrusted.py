@@ -84,34 +84,38 @@ def test_a_float_keeps_its_seventeen_digits(kind: Format) -> None:
 @pytest.mark.parametrize(
     ("text", "message", "fix"),
     [
-        ('{"a": 1,\n "b": 2,\n "a": 3}', wording("line-3-column-2-a-is"), wording("keep-one-of-the-two")),
-        ('[{"a": 1}, {"\\u0061": 1, "a": 2}]', wording("line-1-column-26-a-is"), wording("keep-one-of-the-two")),
-        ("[" * 5_000, wording("line-1-column-61-is-nested"), wording("flatten-it")),
+        ('{"a": 1,\n "b": 2,\n "a": 3}', wording("line-column-a-occurs-twice", 3, 2), wording("keep-one-of-the-two")),
+        (
+            '[{"a": 1}, {"\\u0061": 1, "a": 2}]',
+            wording("line-column-a-occurs-twice", 1, 26),
+            wording("keep-one-of-the-two"),
+        ),
+        ("[" * 5_000, wording("line-column-is-nested-more", 1, 61, 60), wording("flatten-it")),
         (
             "[1" + "0" * 400 + "]",
-            wording("line-1-column-2-a-number"),
+            wording("line-column-a-number-is-too", 1, 2),
             wording("put-it-in-quotes"),
         ),
-        ("[1e999]", wording("line-1-column-2-a-number"), wording("put-it-in-quotes")),
-        ("[1, NaN]", wording("nan-is-not-json"), wording("write-a-number-or-null")),
-        ("[-Infinity]", wording("infinity-is-not-json"), wording("write-a-number-or-null")),
-        ('["a\\u0000"]', wording("u0000-is-not-a-character"), wording("remove-it")),
+        ("[1e999]", wording("line-column-a-number-is-too", 1, 2), wording("put-it-in-quotes")),
+        ("[1, NaN]", wording("line-column-nan-is-not-json", 1, 5), wording("write-a-number-or-null")),
+        ("[-Infinity]", wording("line-column-infinity-is-not", 1, 2), wording("write-a-number-or-null")),
+        ('["a\\u0000"]', wording("line-column-u0000-is-not-a", 1, 4), wording("remove-it")),
         (
             '["\\\\u0000 \\ud800"]',
-            wording("ud800-is-not-a-character"),
+            wording("line-column-ud800-is-not-a", 1, 11),
             wording("remove-it"),
         ),
-        ("[\x00]", wording("line-1-column-2-holds-a"), wording("remove-it")),
-        ('["\ud800"]', wording("line-1-column-3-holds-a"), wording("remove-it")),
-        (b'["a\n\xff"]', wording("line-2-column-1-is-not"), wording("save-the-file-as-utf-8")),
+        ("[\x00]", wording("line-column-contains-a", 1, 2), wording("remove-it")),
+        ('["\ud800"]', wording("line-column-contains-a-character", 1, 3), wording("remove-it")),
+        (b'["a\n\xff"]', wording("line-column-is-not-utf-text", 2, 1), wording("save-the-file-as-utf-8")),
         (
             '{"a": 1,\n}',
-            wording("a-comma-before-the-closing"),
+            wording("line-column-a-comma-before-the", 1, 8),
             "Remove the comma.",
         ),
-        ("[1, 2 , ]", wording("a-comma-before-the-closing-bracket"), "Remove the comma."),
-        ("{a: 1}", wording("line-1-column-2-expecting"), wording("write-the-name-in-double")),
-        ("[] []", wording("line-1-column-4-extra-data"), wording("remove-what-follows-the-end")),
+        ("[1, 2 , ]", wording("line-column-a-comma-before-the", 1, 7), "Remove the comma."),
+        ("{a: 1}", wording("line-column-expecting-property", 1, 2), wording("write-the-name-in-double")),
+        ("[] []", wording("line-column-extra-data", 1, 4), wording("remove-what-follows-the-end")),
     ],
 )
 def test_json_is_refused_with_its_place(text: str | bytes, message: str, fix: str) -> None:
@@ -127,19 +131,19 @@ def test_a_pair_of_surrogate_escapes_is_one_character() -> None:
     [
         (
             "a: !!python/object/apply:os.system [id]",
-            wording("line-1-column-4-the-tag-2"),
+            wording("line-column-the-tag-tag-yaml-org", 1, 4),
         ),
-        ("a: !!timestamp 2024-01-01", wording("line-1-column-4-the-tag")),
-        ("a: 1\nb: 2\na: 3", wording("line-3-column-1-a-is-2")),
-        ("? [a, b]\n: 1", wording("line-1-column-3-a-name")),
-        ("a: .inf", wording("line-1-column-4-inf-is")),
-        ("a: 1" + "0" * 400, wording("line-1-column-4-a-number")),
-        ("a: 1e999", wording("line-1-column-4-a-number")),
-        ("a: 1\n---\nb: 2", wording("line-2-column-1-a-second")),
-        ("a: \x07", wording("line-1-column-4-holds-a-3")),
-        ('a: "\\0"', wording("line-1-column-4-holds-a-2")),
-        ("[" * 5_000, wording("line-1-column-61-is-nested")),
-        ("- " * 5_000, wording("line-1-column-121-is-nested")),
+        ("a: !!timestamp 2024-01-01", wording("line-column-the-tag-tag-yaml", 1, 4)),
+        ("a: 1\nb: 2\na: 3", wording("line-column-a-occurs-twice", 3, 1)),
+        ("? [a, b]\n: 1", wording("line-column-a-name-must-be", 1, 3)),
+        ("a: .inf", wording("line-column-inf-is-not-a", 1, 4)),
+        ("a: 1" + "0" * 400, wording("line-column-a-number-is-too", 1, 4)),
+        ("a: 1e999", wording("line-column-a-number-is-too", 1, 4)),
+        ("a: 1\n---\nb: 2", wording("line-column-a-second-document", 2, 1)),
+        ("a: \x07", wording("line-column-contains-a-character-that", 1, 4)),
+        ('a: "\\0"', wording("line-column-contains-a", 1, 4)),
+        ("[" * 5_000, wording("line-column-is-nested-more", 1, 61, 60)),
+        ("- " * 5_000, wording("line-column-is-nested-more", 1, 121, 60)),
     ],
 )
 def test_yaml_is_refused_with_its_place(text: str, message: str) -> None:
@@ -149,7 +153,9 @@ def test_yaml_is_refused_with_its_place(text: str, message: str) -> None:
 @pytest.mark.parametrize("kind", ["json", "yaml"])
 def test_a_body_beyond_the_limit_is_refused_by_its_size_alone(kind: Format) -> None:
     limit = "2,000,000" if kind == "json" else "500,000"
-    assert refusal(b"[" * 20_000_000, kind).message == wording("is-20-000-000-bytes-long", limit=limit)
+    assert refusal(b"[" * 20_000_000, kind).message == wording(
+        "is-bytes-long-the-limit-is-2", "20,000,000", limit=limit
+    )
 
 
 HOSTILE_JSON = {
@@ -211,10 +217,10 @@ def test_long_yaml_is_read_to_the_same_data() -> None:
 @pytest.mark.parametrize(
     ("text", "message"),
     [
-        ("a: 1\nb: 2\na: 3", wording("line-3-column-1-a-is-2")),
-        ("[" * 5_000, wording("line-1-column-61-is-nested")),
-        ("a: 1" + "0" * 400, wording("line-1-column-4-a-number")),
-        ("- a\n" * 150_001, wording("line-150000-column-3-holds")),
+        ("a: 1\nb: 2\na: 3", wording("line-column-a-occurs-twice", 3, 1)),
+        ("[" * 5_000, wording("line-column-is-nested-more", 1, 61, 60)),
+        ("a: 1" + "0" * 400, wording("line-column-a-number-is-too", 1, 4)),
+        ("- a\n" * 150_001, wording("line-column-contains-more-than", "150000", 3, "150,000")),
     ],
 )
 def test_long_yaml_is_refused_with_its_place(text: str, message: str) -> None:

@@ -49,7 +49,7 @@ def test_flags_are_read_in_plain_words(monkeypatch: pytest.MonkeyPatch, text: st
 
 def test_a_flag_that_is_neither_is_refused(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("THING", "maybe")
-    with pytest.raises(BadEnvironment, match=wording.pattern("thing-is-maybe-write-1")):
+    with pytest.raises(BadEnvironment, match=wording.pattern("thing-is-maybe-write-or", 1, 0)):
         flag("THING", default=True)
 
 

@@ -206,7 +206,7 @@ def test_a_port_in_use_is_named_before_anything_starts(registry: Registry) -> No
         taken.listen()
         said = registry.refusal()
 
-    assert wording("port-of-127-0-0", port=registry.port, next_port=registry.port + 1) in said
+    assert wording("port-of-is-in-use-choose", "127.0.0.1", port=registry.port, next_port=registry.port + 1) in said
     assert not (registry.state / "postgres").exists()
 
 

@@ -3,6 +3,7 @@
 import atexit
 import json
 import os
+import select
 import shutil
 import subprocess
 from dataclasses import dataclass
@@ -13,6 +14,7 @@ from typing import Any
 import pytest
 
 HERE = Path(__file__).parent
+TOO_LONG_S = 300
 
 
 @dataclass(frozen=True, slots=True)
@@ -28,6 +30,10 @@ def mermaid(texts: dict[str, str]) -> dict[str, Parsed]:
     parser = _mermaid_parser()
     assert parser.stdin and parser.stdout
     print(json.dumps(texts), file=parser.stdin, flush=True)
+    if not select.select([parser.stdout], [], [], TOO_LONG_S)[0]:
+        parser.kill()
+        _mermaid_parser.cache_clear()
+        pytest.fail(f"Mermaid's parser didn't answer within {TOO_LONG_S} s.")
     line = parser.stdout.readline()
     assert line, "Mermaid's parser has ended"
     answers = json.loads(line)
@@ -78,7 +84,7 @@ def _answer(package: str, script: str, asked: dict[str, Any]) -> dict[str, Any]:
         input=json.dumps(asked),
         capture_output=True,
         text=True,
-        timeout=300,
+        timeout=TOO_LONG_S,
         check=False,
     )
     assert done.returncode == 0, done.stderr

@@ -89,7 +89,7 @@ def test_bad_values_are_named_with_their_mend(draft: Revision, client_of_ann: Ch
     assert answer.json()["errors"] == [
         {
             "pointer": "contracts[payments-api].policy.retry.max_retries",
-            "detail": wording("is-more-than-10"),
+            "detail": wording("is-more-than", 10),
             "fix": "Write 10 or less.",
             "mend": "Write 10 or less.",
         },
@@ -293,7 +293,7 @@ def test_a_difference_is_told_field_by_field(next_draft: Revision, client_of_ann
             "verdict": "neutral",
             "note": "",
             "path": "contracts[payments-api].policy.timeouts.read_ms",
-            "sentence": wording("payments-api-a-first-byte-may"),
+            "sentence": wording("payments-api-time-limit-for", 2, "1.5", 25),
         }
     ]
     assert client_of_ann.get(f"{ONE}/diff?from=7.7").status_code == 404

@@ -66,7 +66,7 @@ def test_an_override_is_begun_seen_and_ended(
     assert beyond.json()["errors"] == [
         {
             "pointer": "contracts[payments-api].policy.retry.max_retries",
-            "detail": wording("is-more-than-10"),
+            "detail": wording("is-more-than", 10),
             "fix": "Write 10 or less.",
             "mend": "Write 10 or less.",
         }

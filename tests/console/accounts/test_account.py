@@ -123,7 +123,7 @@ def test_too_many_wrong_passwords_close_the_door_for_a_while(client: Client, ann
     for _ in range(passwords.MAX_SIGN_INS):
         client.post("/sign-in/", {"username": "ann", "password": "wrong"})
     answer = client.post("/sign-in/", {"username": "ann", "password": "ann"})
-    assert wording("wait-a-quarter-of-an-hour") in answer.content.decode()
+    assert wording("wait-minutes", 15) in answer.content.decode()
     assert "_auth_user_id" not in client.session
     assert client.post("/admin/login/", {"username": "ann", "password": "ann"})["Location"].startswith("/sign-in/")
     elsewhere = client.post("/sign-in/", {"username": "ann", "password": "ann"}, REMOTE_ADDR="192.0.2.7")

@@ -122,7 +122,7 @@ def test_values_that_cannot_be_kept_hold_nothing_else_back(
     wrong = {"contracts.0.protocol": "pigeon", "contracts.0.policy.retry.max_retries": "many"}
     typed = form(browser, CONTRACTS) | wrong | {"contracts.0.policy.retry.base_delay_ms": "250"}
     answer = autosave(browser, CONTRACTS, typed)
-    assert (answer["state"], answer["said"]) == ("problems", wording("2-values-cannot-be-kept-as"))
+    assert (answer["state"], answer["said"]) == ("problems", wording("saved-except-for-values", 2))
     assert f"Max retries</strong> {wording('is-not-a-whole-number')}" in answer["parts"]
     now = saved(integration)
     assert now["contracts"][0]["policy"]["retry"].pop("base_delay_ms") == 250
@@ -314,7 +314,7 @@ def test_more_than_can_be_taken_is_refused_in_words(browser: Client, integration
     for typed in ({"overview.purpose": "x" * 2_100_000}, {f"overview.{place}": "" for place in range(20_001)}):
         page = browser.post(url, typed)
         assert page.status_code == 413
-        assert wording("more-than-this-page-can-take") in page.content.decode()
+        assert wording("larger-than-the-limit-of-mb", 2) in page.content.decode()
         answer = browser.post(url, urlencode(typed), "application/x-www-form-urlencoded", headers=SCRIPT)
         assert (answer.status_code, answer["Content-Type"]) == (413, "text/plain")
     assert saved(integration) == before
@@ -377,8 +377,8 @@ def test_findings_stand_on_their_lines(browser: Client) -> None:
         ("overview:\n  purpose: 'a\x07'\n", 2, wording("holds-a-character-that-cannot")),
         ("overview:\n\tpurpose: x\n", 2, "a tab indents this line"),
         ("overview: !!python/object:os.system x", 1, "the tag"),
-        ("overview:\n" + "  - " * 5_000, 2, wording("is-nested-more-than-60-deep")),
-        ("- 1\n" * 160_000, 150_000, wording("holds-more-than-150-000-values")),
+        ("overview:\n" + "  - " * 5_000, 2, wording("is-nested-more-than-levels", 60)),
+        ("- 1\n" * 160_000, 150_000, wording("contains-more-than-values", "150,000")),
         ("", 1, wording("is-not-a-design-record")),
         ("\n\nsla: 3\n", 3, wording("is-not-a-group-of-fields")),
     ],
@@ -402,7 +402,7 @@ def test_a_script_saves_the_text_and_gets_what_others_saved(
     assert "rto: PT1H" in second["merged"]
     assert saved(integration)["sla"] == {"rto": "PT1H"}
     third = ask_yaml(browser, mine | {"base": second["base"], "text": "sla: {rto: soon}"})
-    assert (third["state"], third["said"]) == ("problems", wording("1-problem-to-fix-first"))
+    assert (third["state"], third["said"]) == ("problems", wording("problem-to-fix-first", 1))
     save_meanwhile(draft, "sla", {"rto": "PT3H"}, by=ben)
     fourth = ask_yaml(browser, mine | {"base": second["base"], "text": second["merged"].replace("PT1H", "PT2H")})
     assert (fourth["state"], fourth["said"]) == ("clash", wording("ben-osei-changed-the-same"))

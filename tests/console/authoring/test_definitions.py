@@ -175,7 +175,7 @@ def test_a_flaw_is_told_beside_the_field_with_a_link_to_its_place(browser: Clien
     form = browsing.form(browser.get(CONTRACTS), "sheet")
     typed = form | {"contracts.0.definition.proto": PROTO.replace("uint32 count", "Uint count")}
     page = browser.post(CONTRACTS, typed | {"check": "1"})
-    said = wording("error-line-9-column-70")
+    said = wording("error-line-column-uint-is-not", 9, 70)
     assert said in notes(page)
     assert '<a href="#f-contracts-0-definition-proto" data-at="9:70">Line 9, column 70</a>' in page.content.decode()
 

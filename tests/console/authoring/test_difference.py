@@ -48,12 +48,12 @@ def test_a_draft_is_compared_with_what_it_was_begun_from(drafted: Revision, by_a
         "→ Renamed: payments breaking payments-api → payments",
         "~ Changed: Max retries 2 → 5 × 2.5",
     ]
-    assert wording("worst-case-time-per-call-6") in text(page)
+    assert wording("worst-case-time-per-call-s", "6.6", 10, 52) in text(page)
 
 
 def test_the_fields_beside_a_changed_one_can_be_unfolded(drafted: Revision, by_ann: Client) -> None:
     page = text(by_ann.get(DIFF))
-    assert wording("8-unchanged-beside-it-retry-on") in page
+    assert wording("show-unchanged-fields-retry-on", 8, 500, 429) in page
 
 
 def test_old_and_new_stand_side_by_side_from_then_on(drafted: Revision, by_ann: Client) -> None:
@@ -90,7 +90,7 @@ def test_two_rounds_of_one_revision_are_compared(review: Review, ann: Person, by
     draft = Revision.objects.get(pk=review.revision_id)
     draft = revisions.save_section(draft, "sla", {"rto": "PT1H"}, by=ann, if_match=draft.etag)
     page = by_ann.get(f"{DIFF}?from=0.1&to=0.2")
-    assert rows(page) == [wording("added-rto-acceptable-downtime-1")]
+    assert rows(page) == [wording("added-rto-acceptable-downtime", 1)]
     assert text(page).split("Exports ")[1].startswith("0.1 Withdrawn → 0.2 Draft")
     submitting.submit(draft, by=ann, if_match=draft.etag, change_note="With an RTO")
     assert rows(by_ann.get(f"{DIFF}?from=0.1&to=0.2")) == rows(page)
@@ -123,7 +123,7 @@ def test_a_large_difference_is_shown_a_page_at_a_time(approved: Integration, ann
     revisions.save(draft, document, by=ann, if_match=draft.etag)
     first = by_ann.get(DIFF)
     assert len(rows(first)) == 100
-    assert wording("still-to-come-saga-100-testing") in text(first)
+    assert wording("continued-on-the-next-page", 100, 60) in text(first)
     assert "Page 1 of 3" in text(first)
     assert [len(rows(by_ann.get(f"{DIFF}?page={page}"))) for page in (2, 3, 4)] == [100, 60, 60]
     assert len(rows(by_ann.get(f"{DIFF}?section=testing"))) == 60

@@ -107,14 +107,19 @@ def test_names_that_belong_to_no_field_are_left_aside(post: dict[str, str]) -> N
 @pytest.mark.parametrize(
     ("name", "typed", "message", "fix"),
     [
-        ("max_retries", "few", wording("is-not-a-whole-number"), wording("write-digits-only-such-as-3")),
-        ("max_retries", "11", wording("is-more-than-10"), "Write 10 or less."),
-        ("retry_on_statuses", "500, abc", wording("abc-is-not-a-whole-number"), wording("write-digits-only-such-as-3")),
-        ("retry_on_statuses", "500 9", wording("9-is-less-than-100"), "Write 100 or more."),
+        ("max_retries", "few", wording("is-not-a-whole-number"), wording("write-digits-only-such-as", 3)),
+        ("max_retries", "11", wording("is-more-than", 10), "Write 10 or less."),
+        (
+            "retry_on_statuses",
+            "500, abc",
+            wording("abc-is-not-a-whole-number"),
+            wording("write-digits-only-such-as", 3),
+        ),
+        ("retry_on_statuses", "500 9", wording("is-less-than", 9, 100), "Write 100 or more."),
         ("retry_on_network_errors", "perhaps", wording("is-neither-yes-nor-no"), wording("write-true-or-false")),
-        ("multiplier", "double", wording("is-not-a-number"), wording("write-digits-such-as-2-or")),
+        ("multiplier", "double", wording("is-not-a-number"), wording("write-digits-such-as-or", 2, "1.5")),
         ("jitter", "some", wording("is-not-one-of-the-choices"), "Choose 'full', 'equal' or 'none'."),
-        ("base_delay_ms", "\x00", wording("is-not-a-whole-number"), wording("write-digits-only-such-as-3")),
+        ("base_delay_ms", "\x00", wording("is-not-a-whole-number"), wording("write-digits-only-such-as", 3)),
     ],
 )
 def test_a_value_that_cannot_be_kept_is_named_beside_its_control(name: str, typed: str, message: str, fix: str) -> None:

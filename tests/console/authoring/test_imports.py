@@ -111,7 +111,7 @@ def test_a_file_that_is_gone_can_be_brought_again(browser: Client, integration: 
 def test_a_broken_file_comes_back_as_text_with_its_line_shown(browser: Client) -> None:
     page = brought(browser, "openapi: 3.1.0\npaths:\n  /a: *x\ninfo: {}\n", "shop.yaml")
     assert page.status_code == 422
-    assert wording("shop-yaml-line-3-column-7") in text(page)
+    assert wording("shop-yaml-line-column-x-refers", 3, 7) in text(page)
     assert "<mark>  /a: *x</mark>" in page.content.decode()
     assert form(page)["text"].startswith("openapi: 3.1.0")
     fixed = browser.post(
@@ -127,11 +127,11 @@ def test_a_broken_file_comes_back_as_text_with_its_line_shown(browser: Client) -
     [
         (b"", wording("api-yaml-is-empty-choose-a")),
         (gzip.compress(b"openapi: 3.1.0" * 100, mtime=0), "api.yaml is a gzip archive, not text. Unpack it"),
-        (b"a" * (MAX_FILE_SIZE + 1), wording("api-yaml-is-larger-than-2")),
+        (b"a" * (MAX_FILE_SIZE + 1), wording("api-yaml-is-larger-than-bytes", "25,000,000")),
         (b"a" * 30_000_000, "api.yaml is larger than 25,000,000 bytes."),
         (
             b"Dear all,\nplease find attached",
-            wording("api-yaml-line-1-column-1"),
+            wording("api-yaml-line-column-is-not", 1, 1),
         ),
     ],
 )
@@ -271,7 +271,7 @@ def test_looking_again_in_the_background_never_creates(browser: Client) -> None:
 
 def test_of_a_large_api_one_takes_what_is_used(browser: Client) -> None:
     page = brought(browser, real("openapi3-flagsmith-800kB.yaml"))
-    assert wording("604-in-the-file-and-a") in text(page) or "operations: " in text(page)
+    assert wording("in-the-file-at-most-per", 604, 200) in text(page) or "operations: " in text(page)
     chosen = again(browser, page, only=["Audit", "Analytics"])
     [contract] = chosen.context["shown"].record.contracts
     assert len(contract.operations) == 9

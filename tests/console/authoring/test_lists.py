@@ -167,7 +167,7 @@ def test_the_page_says_what_will_happen_and_to_how_many(by_ann: Client, feeds: l
     page = by_ann.get(LABELS, {"act": "tag", "chosen": ["feed-0", "feed-2", "nothing"]})
     said = text(page)
     assert "Tag 1 integration" in said
-    assert wording("1-is-retired-and-stays-as") in said
+    assert wording("is-retired-and-stays-as-it", 1, 2) in said
     assert "Tag 3 integrations" in text(by_ann.get(LABELS, {"act": "tag", "all": "on", "query": ""}))
     assert "Tag 2 integrations" in text(by_ann.get(LABELS, {"act": "tag", "all": "on", "query": "q=feed"}))
     assert "Nothing selected" in text(by_ann.get(LABELS, {"act": "tag"}))
@@ -181,7 +181,7 @@ def test_what_was_shown_is_what_is_done(by_ann: Client, feeds: list[Integration]
     assert answer.redirect_chain[0][0] == f"{LIST}?q=feed"
     said = text(answer)
     assert "2 integrations tagged." in said
-    assert wording("1-left-as-they-are-feed") in said
+    assert wording("not-changed-feed-is-retired", 1, 2) in said
     tagged = Integration.objects.listing(tag="peak-season").order_by("slug")
     assert [each.slug for each in tagged] == ["feed-0", "feed-1"]
     assert Event.objects.filter(kind="integration.tagged").count() == 2
@@ -213,7 +213,7 @@ def test_an_owner_is_named_and_taken_away(by_ann: Client, feeds: list[Integratio
     by_ann.post(LABELS, sent | {"owner": "cora"})
     assert Integration.objects.get(slug="feed-0").owner == cora
     said = text(by_ann.post(LABELS, sent | {"owner": "cora"}, follow=True))
-    assert wording("0-integrations-are-given-that") in said
+    assert wording("integrations-assigned-to-that", 0, 1) in said
     by_ann.post(LABELS, sent | {"owner": ""})
     assert Integration.objects.get(slug="feed-0").owner is None
 

@@ -138,8 +138,8 @@ def test_a_system_is_shown_on_either_side_with_all_it_touches(
         name="ci", system=catalog.systems["order-service"], environment=catalog.environments["staging"], by=ada
     )
     said = text(by_ann.get(reverse("system", args=["order-service"])))
-    assert wording("1-valid-service-token") in said
-    assert wording("as-provider-in-0-no-design") in said
+    assert wording("valid-service-token", 1) in said
+    assert wording("as-provider-in-no-design", 0) in said
     assert "as consumer in 2" in said
     assert "Connected systems 1 payment-service provider in 2" in said
     assert "orders.events Reads" in said
@@ -169,8 +169,8 @@ def test_a_team_is_shown_with_what_it_signs_and_the_reviews_that_wait(
     by_ann: Client, review: Review, sign: Callable[..., None]
 ) -> None:
     said = text(by_ann.get(reverse("team", args=["checkout"])))
-    assert wording("reviews-that-wait-for-its") in said
-    assert wording("integrations-its-leads-sign") in said
+    assert wording("reviews-waiting-for-its-leads", 1, "0.1", 7) in said
+    assert wording("integrations-its-leads-sign", 1) in said
     assert "Cora Cole Lead" in said
     assert "Order Service" in said
     sign(review, "author", "consumer_lead")
@@ -188,13 +188,13 @@ def test_an_environment_says_what_it_serves_now(
     draft = revisions.save_section(draft, "sla", {"rto": "PT4H"}, by=ann, if_match=draft.etag)
     sign(submitting.submit(draft, by=ann, if_match=draft.etag, change_note="Sooner"))
     served = text(by_ann.get(reverse("environment", args=["production"])))
-    assert wording("orders-to-payments-active-1-1") in served
+    assert wording("orders-to-payments-active", "1.1", 2) in served
     history = text(by_ann.get(reverse("environment", args=["production"]), {"show": "releases"}))
-    assert wording("2-orders-to-payments-1-1") in history
-    assert wording("1-orders-to-payments-1-0") in history
+    assert wording("orders-to-payments", 2, "1.1") in history
+    assert wording("orders-to-payments", 1, "1.0") in history
     releases.publish(first, Environment.objects.get(slug="production"), by=zoe)
     served = text(by_ann.get(reverse("environment", args=["production"])))
-    assert wording("orders-to-payments-active-1-0") in served
+    assert wording("orders-to-payments-active-is", "1.0", "1.1", 3) in served
     everywhere = text(by_ann.get(reverse("environments")))
     assert "Orders to payments 1.1 1.1 1.1 1.0, not 1.1" in everywhere
     catalogs.save_environment(slug="qa", name="QA", position=9, by=ada)

@@ -63,7 +63,7 @@ def test_systems_and_topics_stand_on_the_map_and_lead_to_their_pages(told: Integ
 
 def test_the_list_says_what_the_map_shows(told: Integration, by_ann: Client) -> None:
     shown = text(by_ann.get(PAGE))
-    assert wording("the-map-as-a-list-3") in shown
+    assert wording("the-map-as-a-list-lines", 3) in shown
     assert "Order Service Payment Service REST/HTTPS, proposed Orders to payments" in shown
     assert "orders.events mail-service message, proposed Orders to mail" in shown
 
@@ -74,7 +74,7 @@ def test_around_a_system_the_page_says_who_needs_it_directly_and_through_others(
     page = by_ann.get(f"{PAGE}?system=payment-service")
     shown = text(page)
     assert wording("what-depends-on-payment") in shown
-    assert wording("1-system-needs-it-directly") in shown
+    assert wording("system-needs-it-directly-more", 1, 1) in shown
     assert "Order Service Orders to payments (proposed)" in shown
     assert "mail-service in 2 steps, through Order Service Orders to mail (proposed)" in shown
     assert 'class="map-place is-focus" data-place="payment-service"' in page.content.decode()
@@ -83,7 +83,7 @@ def test_around_a_system_the_page_says_who_needs_it_directly_and_through_others(
 def test_what_a_system_needs_is_told_apart(told: Integration, by_ann: Client) -> None:
     shown = text(by_ann.get(f"{PAGE}?system=order-service"))
     assert "Directly 1 mail-service" in shown
-    assert wording("what-it-needs-1-payment") in shown
+    assert wording("dependencies-of-this-system", 1) in shown
 
 
 @pytest.mark.parametrize(
@@ -181,7 +181,7 @@ def test_a_map_that_cannot_be_arranged_leaves_the_list(
     monkeypatch.setattr(graphviz.arrange, "__kwdefaults__", {"seconds": 0.001})
     shown = text(by_ann.get(PAGE))
     assert wording("could-not-be-arranged-in-time") in shown
-    assert wording("the-map-as-a-list-3") in shown
+    assert wording("the-map-as-a-list-lines", 3) in shown
 
 
 def test_the_map_is_saved_as_mermaid_text(told: Integration, by_ann: Client) -> None:

@@ -124,7 +124,7 @@ def test_a_topics_page_says_who_writes_who_reads_and_where_records_differ(
         page = by_ann.get(reverse("topic", args=["orders.events"]))
     said = text(page)
     assert wording("the-records-do-not-agree-on") in said
-    assert wording("written-by-1-order-service") in said
+    assert wording("written-by-order-service", 1) in said
     assert "payment-service.orders payment-service Orders to payments" in said
     assert "loyalty.points loyalty Orders to points" in said
     assert "Orders to payments 0.1 Draft order-service 12 differs" in said
@@ -148,7 +148,7 @@ def test_the_revision_in_force_and_the_draft_are_both_compared(
     draft = revisions.start_draft(approved, by=ann)
     revisions.save_section(draft, "topics", [topic()], by=ann, if_match=draft.etag)
     page = by_ann.get(reverse("topic", args=["orders.events"]))
-    assert wording("orders-to-payments-1-1-draft") in text(page)
+    assert wording("orders-to-payments-draft", "1.1") in text(page)
 
 
 def test_where_failures_go_says_whose(by_ann: Client, shared: list[Integration]) -> None:
@@ -185,7 +185,7 @@ def test_an_events_page_shows_its_schemas(
     with django_assert_num_queries(5):
         page = by_ann.get(reverse("event", args=[PLACED]))
     said = text(page)
-    assert wording("the-records-give-it-2") in said
+    assert wording("design-records-define-different", 2) in said
     assert "Orders to points 0.1 Draft order-service loyalty orders.events Schema 2" in said
     assert "total integer In cents." in said
 

@@ -61,4 +61,4 @@ def test_whatever_was_typed_is_escaped() -> None:
 
 def test_a_text_too_long_for_the_page_says_how_much_is_left_out() -> None:
     told = cells(None, "\n".join(str(n) for n in range(5_000)), language="proto")
-    assert wording("2-000-more-lines-the-document") in told
+    assert wording("more-lines-in-the-document", "2,000") in told

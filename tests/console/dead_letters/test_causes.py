@@ -94,7 +94,7 @@ def test_fields_of_a_table_that_are_hidden_are_hidden_there_too(source: DeadLett
     ("sample", "told"),
     [
         ("azure-service-bus", wording("maxdeliverycountexceeded-it")),
-        ("rabbitmq-quorum", wording("deliveries-counted-21-rabbitmq")),
+        ("rabbitmq-quorum", wording("deliveries-counted-rabbitmq-lets", 21, 4, 20)),
         ("rabbitmq-quorum", "Times acquired 22"),
         ("nservicebus", "Thrown in Sales"),
         ("pulsar", "Originally in persistent://shop/orders/placed, 12:4:-1"),

@@ -51,7 +51,7 @@ def test_an_edit_says_who_when_why_and_what(
     with django_assert_num_queries(16):
         shown = client.get(reverse("letter", args=[letter.pk]))
     said = text(shown)
-    assert wording("fixed-1-otto-oncall-just-now") in said
+    assert wording("edited-otto-oncall-just-now", 1) in said
     for each in ("Changed: Header tenant blue → green", "Added: Header new 1", "Removed: Header gone x"):
         assert each in said
     assert "<del> &quot;total&quot;: <b>&quot;83,96&quot;</b>" in " ".join(shown.content.decode().split())
@@ -311,7 +311,7 @@ def test_what_is_not_hidden_is_not_revealed(letter: DeadLetter, oncall: Person) 
 def test_of_very_many_hidden_values_some_can_be_chosen(source: DeadLetterSource, oncall: Person) -> None:
     letter = letters.letter(source, body=json.dumps([{"email": n} for n in range(3_000)]).encode())
     said = text(page(letter, oncall))
-    assert wording("the-first-500-of-3-000") in said
+    assert wording("the-first-of-can-be-chosen", 500, "3,000") in said
 
 
 # --- what became of it ---------------------------------------------------------------------------------------------

@@ -72,9 +72,9 @@ def test_a_source_whose_broker_tells_no_age_tells_the_ledgers(source: DeadLetter
     DeadLetterSource.objects.update(depth=3, open_since=since)
     DepthReading.objects.create(source=source, minute=now, messages=3, open_since=since)
     page = by_ann.get(reverse("source", args=[source.pk]))
-    assert wording("the-oldest-taken-in-and") in text(page)
+    assert wording("oldest-open-message-hours-ago", 5) in text(page)
     assert wording("how-old-the-oldest-was-of") in text(page)
-    assert wording("the-oldest-was-5-hours-old") in page.content.decode()
+    assert wording("the-oldest-was-hours-old-at", 5) in page.content.decode()
     DeadLetterSource.objects.update(oldest_at=since)
     assert "undecided" not in text(by_ann.get(reverse("source", args=[source.pk])))
 
@@ -88,7 +88,7 @@ def test_a_source_says_that_another_log_is_there_and_what_cannot_be_counted(
     DeadLetterSource.objects.update(looked_at=now, made_anew_at=now - timedelta(hours=2))
     said = text(by_ann.get(address))
     assert "Not known" in said
-    assert wording("another-log-was-found-by-this") in said
+    assert wording("a-different-log-was-found", 2) in said
 
 
 def test_a_source_says_what_its_letters_died_of(
@@ -101,11 +101,11 @@ def test_a_source_says_what_its_letters_died_of(
     with django_assert_num_queries(14):
         page = by_ann.get(reverse("source", args=[source.pk]))
     said = text(page)
-    assert wording("timeouterror-the-design-says") in said
-    assert wording("valueerror-the-design-says") in said
+    assert wording("timeouterror-not-covered-by", 2, 2, 2, 0) in said
+    assert wording("valueerror-not-covered-by-the", 1, 1) in said
     assert "Redrive…" not in said
-    assert wording("3-when-last-counted-at-most") in page.content.decode()
-    assert wording("the-oldest-was-5-hours-old") in page.content.decode()
+    assert wording("when-last-counted-at-most", 3, 3) in page.content.decode()
+    assert wording("the-oldest-was-hours-old-at", 5) in page.content.decode()
 
 
 def test_a_redrive_is_offered_only_where_one_can_be_had(source: DeadLetterSource, oncall: Person) -> None:
@@ -113,7 +113,7 @@ def test_a_redrive_is_offered_only_where_one_can_be_had(source: DeadLetterSource
     ledger.move(parked, State.PARKED)
     client, address = browse(oncall), reverse("source", args=[source.pk])
     listed = reverse("letters", args=[source.pk])
-    assert wording("valueerror-no-open-messages-change") in text(client.get(address))
+    assert wording("valueerror-no-open-messages", 0, 1) in text(client.get(address))
     assert "Redrive… messages" not in text(client.get(address))
     letters.letter(source, error_class="ValueError")
     assert "Redrive… messages of ValueError" in text(client.get(address))
@@ -178,7 +178,7 @@ def test_what_lies_open_is_told_by_its_age(source: DeadLetterSource, by_ann: Cli
         letters.letter(source, died_at=now - timedelta(days=days))
     ledger.move(letters.letter(source, died_at=now), State.ARCHIVED)
     page = by_ann.get(reverse("source", args=[source.pk]))
-    assert wording("under-an-hour-2-under-a") in text(page)
+    assert wording("under-an-hour-under-a-day", 2, 0, 1, 1) in text(page)
     ledger.move_all(source.letters.values_list("pk", flat=True), State.OPEN, State.ARCHIVED)
     assert "Under an hour" not in text(by_ann.get(reverse("source", args=[source.pk])))
 
@@ -193,7 +193,7 @@ def test_the_list_draws_a_day_of_every_source(
         letters.source(source.integration, source.broker)
         with django_assert_num_queries(4):
             page = by_ann.get(reverse("dead-letters"))
-    assert page.content.decode().count(wording("in-the-last-day-from-4")) == 1
+    assert page.content.decode().count(wording("in-the-last-day-from-to", 4, 9, 9)) == 1
 
 
 def test_letters_are_found(source: DeadLetterSource, by_ann: Client, django_assert_num_queries: Any) -> None:
@@ -224,11 +224,11 @@ def test_letters_are_parked_opened_archived_and_discarded(source: DeadLetterSour
         assert [each.state for each in source.letters.order_by("pk")] == [state, state, "open"]
     where = act(client, source, "discard", *made[:2], why="Test orders")["Location"]
     asks = client.get(where)
-    assert wording("discard-2-letters-for-ever") in text(asks)
+    assert wording("discard-messages-permanently-the", 2) in text(asks)
     assert [each.state for each in source.letters.order_by("pk")] == ["archived", "archived", "open"]
     sent = form(asks)
     assert sent["why"] == "Test orders"
-    assert wording("2-letters-are-discarded") in text(client.post(where, sent, follow=True))
+    assert wording("messages-are-discarded", 2) in text(client.post(where, sent, follow=True))
     assert [each.state for each in source.letters.order_by("pk")] == ["discarded", "discarded", "open"]
     act(client, source, "take", made[2])
     assert source.letters.get(pk=made[2].pk).assignee == oncall
@@ -350,7 +350,7 @@ def test_a_group_says_what_the_design_says_or_that_it_says_nothing(source: DeadL
     letters.letter(source, error_class="Teapot", message="HTTP 418")
     ledger.move(letters.letter(source, error_class="Old", message="HTTP 400"), State.ARCHIVED)
     said = text(by_ann.get(reverse("source", args=[source.pk])))
-    assert wording("throttled-the-design-says-back") in said
+    assert wording("throttled-the-design-says-back", 429) in said
     assert wording("teapot-the-design-says-nothing") in said
     assert wording("old-none-is-open") in said
 

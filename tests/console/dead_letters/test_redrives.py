@@ -90,15 +90,15 @@ def test_the_plan_says_what_would_happen_before_anything_does(
     said = text(page)
     for words in (
         "Redrive 3 messages",
-        wording("will-be-sent-3-left-out"),
-        wording("the-design-says-log-do"),
-        wording("they-are-not-open-sent-parked"),
+        wording("will-be-sent-skipped", 3, 2),
+        wording("the-design-says-log-do-not-retry", 400, 1),
+        wording("no-longer-open-sent-parked-or", 1),
         "50 % of the 600 requests per minute payments-api allows. At most 600.",
-        wording("all-are-within-the"),
+        wording("all-are-within-the", 14),
         wording("once-within-window"),
-        wording("1-was-checked-and-fits-the"),
-        wording("2-were-held-to-no-schema"),
-        wording("stops-by-itself-beyond-share"),
+        wording("was-checked-and-matches-the", 1),
+        wording("were-not-checked-against-a", 2),
+        wording("pause-when-failures-exceed", 50),
         wording("no-later-letter-of-their-keys"),
     ):
         assert words in said.replace("\xa0", " "), words
@@ -129,7 +129,7 @@ def test_it_is_begun_once_however_often_the_button_is_pressed(
     assert RedriveJob.objects.get(idempotency_key="another").reason == wording("the-provider-is-back")
     gathered(job)
     late = client.post(address, sent | {"idempotency_key": "late"})
-    assert wording("by-now-it-would-be-0") in text(late)
+    assert wording("the-redrive-would-now-send", 0, 2) in text(late)
 
 
 def test_what_was_typed_stays_and_each_refusal_stands_at_its_field(
@@ -139,13 +139,13 @@ def test_what_was_typed_stays_and_each_refusal_stands_at_its_field(
     client = browse(oncall)
     sent = form(client.get(plan_of(source))) | {"act": "send", "rate_per_minute": "601", "reason": "Back"}
     fast = client.post(plan_of(source), sent)
-    assert (fast.status_code, wording("is-out-of-range-write-1") in text(fast)) == (422, True)
+    assert (fast.status_code, wording("is-out-of-range-write-to", 1, 600) in text(fast)) == (422, True)
     assert (form(fast)["rate_per_minute"], form(fast)["reason"]) == ("601", "Back")
     lines = client.post(plan_of(source), sent | {"rate_per_minute": "x", "reason": "Back\nby hand"})
     assert form(lines)["reason"] == "Back\nby hand"
     silent = client.post(plan_of(source), sent | {"rate_per_minute": "6", "reason": " ", "stop_percent": "x"})
     assert silent.status_code == 400
-    assert wording("is-no-share-write-1-to") in text(silent)
+    assert wording("is-not-a-percentage-write-to", 1, 100) in text(silent)
     assert wording("is-missing-write-a-few-words") in text(silent)
     assert (form(silent)["stop_percent"], form(silent)["idempotency_key"]) == ("x", sent["idempotency_key"])
     assert RedriveJob.objects.count() == 0
@@ -154,7 +154,7 @@ def test_what_was_typed_stays_and_each_refusal_stands_at_its_field(
 def test_another_rate_takes_another_time(source: DeadLetterSource, browse: Browse, oncall: Person) -> None:
     letters.letter(source)
     slow = browse(oncall).post(plan_of(source), {"act": "look", "rate_per_minute": "1"})
-    assert wording("takes-about-1-minute-per") in text(slow).replace("\xa0", " ")
+    assert wording("estimated-time-minute-max-per", 1, 1) in text(slow).replace("\xa0", " ")
 
 
 def test_do_not_retry_is_overridden_with_a_reason_that_is_seen_in_a_new_plan_first(
@@ -166,7 +166,7 @@ def test_do_not_retry_is_overridden_with_a_reason_that_is_seen_in_a_new_plan_fir
     assert wording("the-design-says-to-retry-none") in text(page)
     sent = form(page) | {"act": "send", "reason": "Mended", "override_reason": "The rule was wrong"}
     seen = client.post(plan_of(source), sent)
-    assert wording("by-now-it-would-be-1") in text(seen)
+    assert wording("the-redrive-would-now-send-message", 1, 0) in text(seen)
     assert "Redrive 1 message" in text(seen)
     client.post(plan_of(source), form(seen) | {"act": "send"})
     assert RedriveJob.objects.get().override_reason == "The rule was wrong"
@@ -205,10 +205,10 @@ def test_a_critical_one_waits_for_the_second_who_is_told_where_they_look(
     refused = client.post(address, {"act": "approve"})
     assert (refused.status_code, wording("otto-ops-asked-for-it") in text(refused)) == (403, True)
     client = browse(zoe)
-    assert wording("waiting-for-you-to-agree-1") in text(client.get(reverse("redrives")))
-    assert wording("1-letter-of-orders-to-payments") in text(client.get("/"))
+    assert wording("awaiting-your-approval", 1) in text(client.get(reverse("redrives")))
+    assert wording("redrive-message-of-orders-to", 1) in text(client.get("/"))
     done = client.post(address, {"act": "approve", "note": "Fine"}, follow=True)
-    assert wording("you-agreed-the-first-letter-of") in text(done)
+    assert wording("approved-the-first-message-of", 1) in text(done)
     job.refresh_from_db()
     assert (job.state, job.approved_by) == ("canary", zoe)
 
@@ -268,7 +268,7 @@ def test_a_refusal_and_what_was_typed_stay_until_somebody_goes_on(
     assert silent.status_code == 400
     assert wording("reason-is-missing-write-a-few") in text(silent)
     long = client.post(address, {"act": "cancel", "note": f"one\r\n{'x' * 500}"})
-    assert wording("reason-is-longer-than-500") in text(long)
+    assert wording("reason-is-longer-than", 500) in text(long)
     assert form(long)["note"].split() == ["one", "x" * 500]
     for page in (silent, long):
         body = page.content.decode()
@@ -371,7 +371,7 @@ def test_what_nobody_knows_of_is_settled_by_hand_with_how_one_knows(
 ) -> None:
     job, both = unknown(source, by=oncall)
     client, address = browse(oncall), reverse("redrive", args=[job.pk]) + "?show=uncertain"
-    assert wording("of-2-letters-nobody-knows") in text(client.get(reverse("redrive", args=[job.pk])))
+    assert wording("it-is-unknown-whether-messages", 2) in text(client.get(reverse("redrive", args=[job.pk])))
     assert text(client.get(address)).count("Mark as delivered") == 2
     came = client.post(address, {"act": "arrived", "letter": both[0].pk, "note": "It is in their log"}, follow=True)
     assert wording("letter-counts-as-sent", pk=both[0].pk) in text(came)
@@ -391,7 +391,7 @@ def test_how_one_knows_stays_in_its_own_form_when_it_is_refused(
     client, address = browse(oncall), reverse("redrive", args=[job.pk])
     asked = {"act": "arrived", "letter": both[1].pk, "note": "x" * 501}
     refused = client.post(address, asked)
-    assert wording("how-do-you-know-is-longer") in text(refused)
+    assert wording("how-do-you-know-is-longer", 500) in text(refused)
     typed = dict(re.findall(r'<textarea id="([^"]+)"[^>]*>([^<]*)</textarea>', refused.content.decode()))
     items = {each.letter_id: f"why-{each.pk}" for each in job.items.all()}
     assert typed == {"note": "", items[both[0].pk]: "", items[both[1].pk]: "x" * 501}

@@ -128,7 +128,7 @@ def test_the_tab_shows_what_the_design_proposes_until_it_is_defined(
     same = client.post(address, sent | {"place": TOPIC, "masked": "card.number\n", "retention_days": "0"})
     assert same.status_code == 422
     assert wording("is-the-topic-itself-name-the") in text(same)
-    assert wording("is-out-of-range-write-a") in text(same)
+    assert wording("is-out-of-range-write-a", 1, "3,650") in text(same)
     assert form(same)["masked"].strip() == "card.number"
     done = client.post(address, sent | {"masked": "card.number\ncustomer.email"}, follow=True)
     assert wording("dead-is-counted-from-now-on", TOPIC=TOPIC) in text(done)

@@ -63,8 +63,8 @@ def test_a_draft_is_read_before_anything_of_it_is_served(by_ann: Client, approve
     revisions.save(draft, document, by=ann, if_match=draft.etag)
     served, drafted = by_ann.get(one("dotnet")), by_ann.get(f"{one('dotnet')}?revision=1.1")
     assert "Refused" not in text(served)
-    assert wording("refused-minimum-calls-1-net") in text(drafted)
-    assert wording("version-1-1-as-written") in text(drafted)
+    assert wording("refused-minimum-calls-net", 1, 2, 2) in text(drafted)
+    assert wording("version-as-written", "1.1") in text(drafted)
 
 
 def test_the_environment_is_chosen(by_ann: Client, approved: Integration) -> None:

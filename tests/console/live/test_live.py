@@ -79,13 +79,13 @@ def test_each_instance_stands_where_it_says_and_none_is_green_that_is_silent_or_
         "Refused 2: total_ms is odd",
         "Silent for 4\xa0min , then on 2",
         wording("unknown-names-no-release"),
-        wording("other-content-says-2-with-the"),
+        wording("other-content-reports-with-the", 2, "000000000000"),
         "On release 2",
     ):
         assert " ".join(words.split()) in shown.replace("\xa0", " "), words
     assert page.content.decode().count('class="badge is-good"><svg') - page.content.decode().count("Active") >= 2
     board = browse(mallory).get("/live/").content.decode()
-    for words in ("1 refused", wording("1-with-other-content"), "1 behind", "1 silent", "1 unknown", "1 up to date"):
+    for words in ("1 refused", wording("with-other-content", 1), "1 behind", "1 silent", "1 unknown", "1 up to date"):
         assert words in board
     assert board.count("1 up to date") == board.count("is-good")
     assert "1 refused" in browse(mallory).get("/live/?show=look").content.decode()
@@ -103,7 +103,7 @@ def test_calls_of_the_last_hour_are_a_chart_with_words(said: Any, browse: Any, a
     counted = Counters(calls=120, failures=30)
     said("a", release=1, counters={"payments-api": counted}, breakers={"payments-api": breaker})
     page = browse(ann).get(LIVE).content.decode()
-    assert wording("aria-label-120-calls-in") in page
+    assert f'aria-label="{wording("calls-in-the-last-hour", 120, 30, 120)}"' in page
     assert "Breaker open" in page
     assert "style=" not in page.split("<main")[1]
 
@@ -127,7 +127,7 @@ def test_the_board_costs_the_same_with_one_instance_and_with_sixty(
         said(f"n{number}", release=1)
     with django_assert_num_queries(19):
         page = client.get(LIVE)
-    assert wording("50-of-61-those-to-look") in text(page)
+    assert wording("of-most-urgent-first", 50, 61) in text(page)
     with django_assert_num_queries(9):
         client.get("/live/")
 
@@ -139,16 +139,16 @@ def test_an_older_release_is_served_again_with_a_reason(
     assert "Roll back…" in client.get(f"{LIVE}releases/?environment=staging").content.decode()
     address = f"{LIVE}roll-back/?environment=staging&to=1"
     page = client.get(address)
-    assert wording("time-limit-for-the-whole") in text(page)
+    assert wording("time-limit-for-the-whole-call-s", 9, 10, 11) in text(page)
     sent = form(page, "roll-back")
     assert sent == {"seen": "2", "reason": ""}
     refused = client.post(address, sent)
     assert (refused.status_code, wording("is-missing-write-a-few-words") in refused.content.decode()) == (400, True)
     done = client.post(address, sent | {"reason": "Too fast"}, follow=True)
-    assert wording("staging-serves-1-0-again-as") in done.content.decode()
+    assert wording("staging-serves-again-as", "1.0", 3) in done.content.decode()
     stale = client.post(address, sent | {"reason": "Too fast"})
     assert stale.status_code == 409
-    assert wording("serves-release-3-by-now-you") in text(stale)
+    assert wording("serves-release-now-you-saw", 3, 2) in text(stale)
     assert client.get(f"{LIVE}diff/?environment=staging&to=3").status_code == 200
 
 
@@ -170,7 +170,7 @@ def test_what_is_served_before_is_promoted_now_or_scheduled_and_cancelled(
     made = ScheduledRelease.objects.get()
     assert (made.environment, made.revision, made.due_at.strftime("%Y-%m-%dT%H:%M")) == (later, second, due_at)
     page = client.get(f"{LIVE}?environment=later")
-    assert wording("1-1-will-be-served-in") in text(page)
+    assert wording("will-be-served-in-hours", "1.1", 5) in text(page)
     client.post(f"{LIVE}scheduled/{made.pk}/cancel/")
     made.refresh_from_db()
     assert made.state == "cancelled"

@@ -37,7 +37,7 @@ def test_a_notice_leads_to_what_it_is_about_and_is_marked_as_read(
     review: Review, by_cora: Client, paul: Person
 ) -> None:
     shown = page(by_cora.get("/notices/"))
-    assert wording("to-sign-orders-to-payments-0") in shown
+    assert wording("to-sign-orders-to-payments", "0.1") in shown
     mine = Notice.objects.get(person__username="cora")
     assert f'href="/notices/{mine.pk}/"' in shown
     assert "1<span" in page(by_cora.get("/notices/count/"))

@@ -156,7 +156,7 @@ def test_what_changed_since_one_looked_can_be_shown_alone(by_cora: Client, revie
 def test_new_comments_are_marked_until_one_looked(by_cora: Client, review: Review, ann: Person) -> None:
     by_cora.get(WHERE)
     threads.open_thread(review.revision, path="sla", text="See?", by=ann)
-    assert wording("1-comment-since-you-looked") in page(by_cora.get(WHERE))
+    assert wording("new-comment-since-your-last", 1) in page(by_cora.get(WHERE))
     assert wording("nothing-changed-since-you") in page(by_cora.get(WHERE))
 
 

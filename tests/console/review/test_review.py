@@ -253,7 +253,7 @@ def test_the_full_document_is_the_text_of_the_round_not_what_was_written_since(
     page = browser.get(f"{BASE}/?revision={review.version}")
     assert "Take the customer's money once" in text(page)
     assert "Something else." not in text(page)
-    assert wording("this-is-0-1-as-it") in text(page)
+    assert wording("this-is-as-it-was-reviewed", "0.1", "0.2") in text(page)
     assert review.content_hash in text(page)
     assert "Void: Withdrawn by Ann Archer: Again, better" in text(page)
     assert "Something else." in text(browser.get(f"{BASE}/?revision=0.2"))
@@ -284,8 +284,8 @@ def test_changes_are_shown_against_the_revision_in_force(
     submitting.submit(draft, by=ann, if_match=draft.etag, change_note="One retry less")
     page = text(as_(cora).get(REVIEW))
     assert "Changes since 1.0 1" in page
-    assert wording("calls-to-the-provider-at-worst-2") in page
-    assert wording("what-it-touches-elsewhere-0") in page
+    assert wording("calls-to-the-provider-at-worst-2", 3, 2) in page
+    assert wording("effects-on-other-integrations", 0) in page
 
 
 def test_the_review_and_the_author_read_what_a_change_comes_to_elsewhere(
@@ -319,7 +319,7 @@ def test_five_people_sign_and_the_last_signature_serves_it(
         browser = as_(person)
         page = browser.get(sign_url(role), {"seen": review.content_hash})
         last = role == "approver"
-        assert (wording("this-is-the-last-signature-1") in text(page)) == last
+        assert (wording("this-is-the-last-signature-is", "1.0") in text(page)) == last
         answer = browser.post(sign_url(role), form(page) | {"password": person.username}, follow=True)
         assert answer.redirect_chain == [(f"{REVIEW}?signed={role}", 302)]
     assert "Approved as 1.0" in text(answer)
@@ -331,7 +331,7 @@ def test_the_sign_page_says_what_is_signed(as_: As, review: Review, cora: Person
     page = text(as_(cora).get(sign_url("consumer_lead")))
     assert wording("my-team-accepts-the-consumers") in page
     assert review.content_hash in page
-    assert wording("after-you-4-signatures-are") in page
+    assert wording("after-you-signatures-are-still", 4) in page
 
 
 def test_a_wrong_password_signs_nothing(as_: As, review: Review, cora: Person) -> None:

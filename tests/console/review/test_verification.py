@@ -39,7 +39,7 @@ def test_an_etag_leads_to_the_page_of_its_text(by_mallory: Client, approved: Int
     release = Release.objects.filter(environment__slug="production").get()
     answer = by_mallory.get("/verify/", {"hash": form.format(release.number, release.sha256)}, follow=True)
     assert answer.redirect_chain == [(f"/verify/{release.sha256}/", 302)]
-    assert wording("this-is-release-1-of-orders") in answer.content.decode()
+    assert wording("this-is-release-of-orders-to", 1) in answer.content.decode()
 
 
 def test_a_forged_text_is_marked(by_mallory: Client, approved: Integration, without_triggers: Any) -> None:

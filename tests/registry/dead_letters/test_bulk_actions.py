@@ -121,7 +121,7 @@ def test_many_are_discarded_by_two_and_no_batch_is_too_small_for_that(
     for _ in range(5):
         made.letter(source)
     planned = look(source, "discard", oncall)
-    assert (planned.count, planned.second_because) == (0, wording("they-are-more-than-3"))
+    assert (planned.count, planned.second_because) == (0, wording("there-are-more-than", 3))
     with pytest.raises(Conflict, match=wording.pattern("none-of-them-is-left")):
         bulk_actions.sweep(planned, replace(planned.seen, count=5), why="Because", by=oncall)
     with pytest.raises(Conflict, match=wording.pattern("two-people-discard-these")):
@@ -144,7 +144,7 @@ def test_what_somebody_discarded_before_counts(
     assert do(source, "discard", oncall, pk__lte=rows(source).order_by("pk")[1].pk).done == 2
     planned = look(source, "discard", oncall)
     assert (planned.fitting, planned.count) == (2, 0)
-    assert planned.second_because.startswith(wording("with-those-discarded-alone", name=oncall.name))
+    assert planned.second_because.startswith(wording("with-those-that-discarded", 24, name=oncall.name))
     do(source, "archive", second)
     assert do(source, "discard", oncall).done == 2
 

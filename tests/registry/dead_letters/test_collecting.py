@@ -415,7 +415,7 @@ def test_a_brokers_key_orders_letters_unless_the_design_says_nothing_does(stream
         (event(data={"order": "one"}), (), "$.order: 'one' is not of type 'integer'"),
         (event(data={}), (), "$: 'order' is a required property"),
         (b'{"order": 1}', (("ce_type", letters.TYPE),), ""),
-        (b"not json", (("ce_type", letters.TYPE),), wording("the-body-is-no-json-line")),
+        (b"not json", (("ce_type", letters.TYPE),), wording("the-body-is-not-json-line", 1, 1)),
         (event(type="other"), (), None),
         (b'{"order": 1}', (), None),
         (event(data="x" * 300_000), (("ce_type", letters.TYPE),), None),
@@ -658,7 +658,7 @@ def test_when_the_retention_is_over_payloads_go_and_rows_stay(stream: DeadLetter
         ("open", kept),
     ]
     assert set(Payload.objects.values_list("letter_id", flat=True)) == {rows[3].pk, fresh.pk}
-    assert rows[0].moves.order_by("-version")[0].why == wording("its-retention-of-30-days-is")
+    assert rows[0].moves.order_by("-version")[0].why == wording("its-retention-period-of-days", 30)
 
 
 def test_old_readings_are_forgotten(stream: DeadLetterSource) -> None:

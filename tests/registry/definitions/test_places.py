@@ -108,7 +108,7 @@ def test_a_pattern_that_nobody_can_read_is_told(pattern: str, wrong: str) -> Non
     [
         ("30 2 * * *", "At 02:30, every day", ["25T02:30", "26T02:30", "27T02:30"]),
         ("CRON_TZ=Europe/Amsterdam 30 2 * * *", "At 02:30, every day", ["25T01:30", "26T01:30", "27T01:30"]),
-        ("cron: 0 9 L * *", wording("at-09-00-on-the-last"), ["30T09:00", "31T09:00", "31T09:00"]),
+        ("cron: 0 9 L * *", wording("at-on-the-last-day-of", "09:00"), ["30T09:00", "31T09:00", "31T09:00"]),
         ("@hourly", "Every hour, every day", ["24T15:00", "24T16:00", "24T17:00"]),
         ("PT15M", "Every 15 minutes", ["24T14:30", "24T14:45", "24T15:00"]),
         ("P1M", "Every month", []),
@@ -122,11 +122,11 @@ def test_a_pattern_that_nobody_can_read_is_told(pattern: str, wrong: str) -> Non
         ("*-*-01 12:00", "At 12:00, on day 1 of the month", ["01T12:00", "01T12:00", "01T12:00"]),
         ("daily at 02:30 UTC", "", ["25T02:30", "26T02:30", "27T02:30"]),
         ("every 15 minutes", "", ["24T14:30", "24T14:45", "24T15:00"]),
-        (wording("mondays-and-thursdays-at-04-00"), "", ["26T03:00", "30T03:00", "03T03:00"]),
+        (wording("mondays-and-thursdays-at", "04:00"), "", ["26T03:00", "30T03:00", "03T03:00"]),
         ("Monday to Friday at 7:15 am UTC", "", ["25T07:15", "26T07:15", "27T07:15"]),
         ("weekdays at 06:00 and 18:00", "", ["24T18:00", "25T06:00", "25T18:00"]),
         ("monthly on the 1st at noon", "", ["01T12:00", "01T12:00", "01T12:00"]),
-        (wording("daily-at-23-00-utc-also"), "", ["24T23:00", "25T23:00", "26T23:00"]),
+        (wording("daily-at-utc-also-on-the", "23:00", "12:00"), "", ["24T23:00", "25T23:00", "26T23:00"]),
     ],
 )
 def test_a_schedule_is_told_in_words_with_its_next_times(text: str, words: str, next_times: list[str]) -> None:
@@ -163,10 +163,10 @@ def test_an_hour_that_comes_twice_counts_once_and_one_that_never_comes_is_made_u
 @pytest.mark.parametrize(
     ("text", "wrong"),
     [
-        ("61 2 * * *", wording("61-2-is-not-a")),
+        ("61 2 * * *", wording("is-not-a-cron-expression", 61, 2)),
         ("0 0 30 2 *", "0 0 30 2 * never occurs"),
         ("*/90 * * * *", wording("90-is-longer-than-the-hour")),
-        ("0 0 12 ? * 2", wording("2-is-another-day-of-the")),
+        ("0 0 12 ? * 2", wording("is-a-different-day-of-the", 2)),
         ("daily at 02:30 Europe/Amsterdm", wording("europe-amsterdm-is-no-time")),
         ("R/yesterday/P1D", wording("yesterday-is-no-moment")),
         ("PT0S", wording("pt0s-is-no-length-of-time")),

@@ -176,12 +176,12 @@ def test_a_comment_before_a_field_or_behind_it_says_what_it_is() -> None:
         ("service A {\n  rpc B (C) return (D);\n}", "line 2, column 13: expected returns, found “return”"),
         ("message A {\n  optional string a = x;\n}", "line 2, column 23: expected a field's number, found “x”"),
         ("message A {\n  optional string a = 1\n}", "line 3, column 1: expected ;, found “}”"),
-        ("message A {\n  string a = 1;\n}", wording("line-2-column-3-string-has")),
-        ("service A {", wording("line-1-column-12-the-end")),
-        ("/* never", wording("line-1-column-1-this-comment")),
-        ("message A { optional string a = 1; § }", wording("line-1-column-36-is-not")),
-        ("massage A {}", wording("line-1-column-1-massage-begins")),
-        ("message A {" * 41, wording("line-1-column-342-is-nested")),
+        ("message A {\n  string a = 1;\n}", wording("line-column-string-has-no", 2, 3)),
+        ("service A {", wording("line-column-the-end-of-the", 1, 12)),
+        ("/* never", wording("line-column-this-comment-is", 1, 1)),
+        ("message A { optional string a = 1; § }", wording("line-column-is-not-part-of", 1, 36)),
+        ("massage A {}", wording("line-column-massage-does-not", 1, 1)),
+        ("message A {" * 41, wording("line-column-is-nested-more", 1, 342, 31)),
     ],
 )
 def test_what_is_no_proto_is_said_with_line_and_column(text: str, problem: str) -> None:
@@ -194,19 +194,19 @@ def test_what_is_no_proto_is_said_with_line_and_column(text: str, problem: str) 
 @pytest.mark.parametrize(
     ("body", "said"),
     [
-        ("message A {\n  Nope a = 1;\n}", wording("line-3-column-3-nope-is")),
+        ("message A {\n  Nope a = 1;\n}", wording("line-column-nope-is-not", 3, 3)),
         (
             "message A {\n  string a = 1;\n  string b = 1;\n}",
             "line 4, column 14: the number 1 of “b” belongs to “a”",
         ),
-        ("message A {\n  reserved 1;\n  string a = 1;\n}", wording("line-4-column-14-the-number")),
-        ('message A {\n  reserved "a";\n  string a = 1;\n}', wording("line-4-column-10-the-name")),
-        ("message A {}\nmessage A {}", wording("line-3-column-1-a-is")),
+        ("message A {\n  reserved 1;\n  string a = 1;\n}", wording("line-column-the-number-is", 4, 14, 1)),
+        ('message A {\n  reserved "a";\n  string a = 1;\n}', wording("line-column-the-name-a-is", 4, 10)),
+        ("message A {}\nmessage A {}", wording("line-column-a-is-declared", 3, 1)),
         ("message A {\n  google.protobuf.Timestamp at = 1;\n}",
-         wording("line-3-column-3-google")),
+         wording("line-column-google-protobuf", 3, 3)),
         ("service S {\n  rpc M (E) returns (A);\n}\nenum E { Z = 0; }\nmessage A {}",
-         wording("line-3-column-10-e-is")),
-        ("enum E {\n  A = 1;\n}", wording("line-3-column-3-the-first")),
+         wording("line-column-e-is-an-enum", 3, 10)),
+        ("enum E {\n  A = 1;\n}", wording("line-column-the-first-value-of", 3, 3, 0)),
     ],
 )  # fmt: skip
 def test_what_protoc_would_refuse_is_said_with_line_and_column(body: str, said: str) -> None:
@@ -215,7 +215,7 @@ def test_what_protoc_would_refuse_is_said_with_line_and_column(body: str, said: 
 
 def test_the_mend_names_a_free_number_and_the_import_that_is_missing() -> None:
     taken = 'syntax = "proto3"; message A { string a = 1; string b = 2; string c = 1; reserved 3 to 5; }'
-    assert [each.fix for each in proto.read(taken).flaws] == [wording("give-it-a-number-of-its")]
+    assert [each.fix for each in proto.read(taken).flaws] == [wording("give-it-a-number-of-its", 6)]
     absent = 'syntax = "proto3"; message A { google.protobuf.Duration d = 1; }'
     assert [each.fix for each in proto.read(absent).flaws] == ['Add import "google/protobuf/duration.proto";.']
 

@@ -133,7 +133,7 @@ def test_grpc_makes_five_attempts_at_most_and_says_so() -> None:
     rendering = said("grpc-service-config", {"contracts.0.protocol": "grpc", "contracts.0.policy.retry.max_retries": 7})
     assert tree(rendering)["methodConfig"][0]["retryPolicy"]["maxAttempts"] == 5
     assert losses(rendering)["retry.max_retries"] == (
-        wording("makes-5-attempts-at-most-the"),
+        wording("makes-attempts-at-most", 5),
         Severity.WARNING,
     )
 

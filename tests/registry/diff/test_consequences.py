@@ -28,7 +28,7 @@ CASES: list[tuple[dict[str, Any], list[str]]] = [
         {f"{POLICY}.retry.max_retries": 4, f"{POLICY}.timeouts.total_ms": 20_000},
         [
             f"worse: payments-api: {wording('worst-case-time-per-call')} 6.6 s → 13 s (+97 %)",
-            wording("neutral-payments-api-in-2"),
+            wording("neutral-payments-api-in-staging", "4.2"),
             f"worse: payments-api: {wording('calls-to-the-provider-at-worst')} 3 → 5 (+67 %)",
             f"neutral: payments-api in staging: {wording('calls-to-the-provider-at-worst')} 2 as before",
             f"neutral: payments-api: {wording('time-limit-for-the-whole-call')} 8 s → 20 s (× 2.5)",
@@ -40,16 +40,16 @@ CASES: list[tuple[dict[str, Any], list[str]]] = [
     (
         {f"{POLICY}.environments.0.retry.max_retries": 0},
         [
-            wording("better-payments-api-in-staging-4"),
-            wording("better-payments-api-in-staging-3"),
-            wording("better-payments-api-in-staging-2"),
+            wording("better-payments-api-in-staging", "4.2", 2, "0.48"),
+            wording("better-payments-api-in-staging-calls-to", 2, 1, 50),
+            wording("better-payments-api-in-staging-calls", 600, 300, 50),
         ],
     ),
     (
         {f"{POLICY}.retry.attempt_timeout_ms": 500},
         [
             f"better: payments-api: {wording('worst-case-time-per-call')} 6.6 s → 2.1 s (× 0.32)",
-            wording("better-payments-api-in-staging"),
+            wording("better-payments-api-in-staging", "4.2", "1.2", "0.29"),
             f"better: payments-api: {wording('a-failure-is-reported-after')} 2 s → 500 ms (× 0.25)",
             f"worse: payments-api: {wording('calls-within-the-promised-p99')}",
         ],
@@ -61,7 +61,7 @@ CASES: list[tuple[dict[str, Any], list[str]]] = [
     (
         {f"{POLICY}.circuit_breaker.window_seconds": 60, f"{POLICY}.circuit_breaker.open_seconds": 120},
         [
-            wording("neutral-payments-api-when"),
+            wording("neutral-payments-api-when", 15, 30, 2),
             f"neutral: payments-api: {wording('the-breaker-stays-open-for')} 30 s → 2 minutes (× 4)",
         ],
     ),
@@ -112,7 +112,7 @@ CASES: list[tuple[dict[str, Any], list[str]]] = [
     (
         {"contracts.0.errors.4": {"status": "500-503", "action": "fail_fast"}},
         [
-            wording("neutral-payments-api-on-500"),
+            wording("neutral-payments-api-on-the", 500, 503),
             f"neutral: payments-api: on 504–599 {wording('the-consumer-will')} Retry with back-off → not stated",
         ],
     ),
@@ -129,7 +129,7 @@ CASES: list[tuple[dict[str, Any], list[str]]] = [
         [
             f"worse: payments.events: {wording('messages-are-kept')} 7 days → 3 days (× 0.43); "
             f"{wording('a-reader-that-is-down')} 3 days {wording('loses-messages')}",
-            wording("neutral-payments-events"),
+            wording("neutral-payments-events-readers", 12, 24, 2),
             "neutral: payments.events: now read by mail",
         ],
     ),
@@ -198,8 +198,8 @@ def test_the_way_back_is_as_good_as_the_way_there_is_bad(changes: dict[str, Any]
 
 def test_a_first_version_tells_what_weighs_most() -> None:
     assert consequences(None, documents.parse(SAMPLE)) == [
-        wording("payments-api-worst-case-time"),
-        wording("payments-api-calls-to-the"),
+        wording("payments-api-worst-case-time", "6.6"),
+        wording("payments-api-calls-to-the", 3),
     ]
 
 
@@ -253,6 +253,6 @@ def test_what_never_happens_in_an_environment_is_told_as_such() -> None:
     before = {f"{POLICY}.environments": [staging]}
     after = before | {f"{POLICY}.circuit_breaker.window_seconds": 60}
     assert told(after, before) == [
-        wording("neutral-payments-api-when"),
+        wording("neutral-payments-api-when", 15, 30, 2),
         wording("neutral-payments-api-in"),
     ]

@@ -39,14 +39,14 @@ def test_what_was_done_is_undone_in_reverse_and_what_needs_no_undoing_is_left() 
         "    S3-->>O: fails",
         wording("note-over-o-compensating-transactions"),
         "    O->>O: Undo: Note: strike out",
-        wording("o-s1-undo-reserve-delete"),
+        "    O->>S1: Undo: Reserve: DELETE /r",
         "    S1-->>O: undone",
     ]
 
 
 def test_the_picture_is_well_formed_and_says_in_words_what_it_shows() -> None:
     root = ElementTree.fromstring(saga_svg(ORDER))
-    assert root[1].text == wording("steps-1-reserve-by-stock")
+    assert root[1].text == wording("steps-reserve-by-stock-count", 1, 2, 3, 4)
 
 
 def test_without_a_saga_there_is_no_picture() -> None:

@@ -123,7 +123,7 @@ def test_the_picture_says_in_words_what_it_shows() -> None:
     root = ElementTree.fromstring(topology_svg(documents.parse(PAYMENTS)))
     assert root.get("role") == "img"
     assert [root[0].tag, root[1].tag] == [SVG + "title", SVG + "desc"]
-    assert root[1].text == wording("orderservice-calls-paymentservice-through-edge")
+    assert root[1].text == wording("orderservice-calls-paymentservice-through", 50, 30, 3)
 
 
 def test_the_picture_holds_no_style_and_no_script_of_its_own() -> None:

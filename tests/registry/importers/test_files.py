@@ -37,10 +37,10 @@ def refusal(content: bytes) -> str:
         (b"%PDF-1.7\n%\xe2\xe3\xcf\xd3", "is a PDF, not text"),
         (b"\x89PNG\r\n\x1a\n\x00\x00", "is a picture, not text"),
         (b"\x7fELF\x02\x01\x01\x00", "is a program, not text"),
-        (b"openapi: 3.1.0\ninfo: \xff", wording("line-2-column-7-is-not")),
-        ("openapi: 3.1.0".encode("utf-16-le"), wording("line-1-holds-zero-bytes-so")),
-        (b"a: 1\nb: \x00", wording("line-2-holds-zero-bytes-so")),
-        (b"a" * (MAX_FILE_SIZE + 1), wording("is-2-000-001-bytes-long")),
+        (b"openapi: 3.1.0\ninfo: \xff", wording("line-column-is-not-utf-text", 2, 7)),
+        ("openapi: 3.1.0".encode("utf-16-le"), wording("line-contains-null-bytes-so-it", 1)),
+        (b"a: 1\nb: \x00", wording("line-contains-null-bytes-so-it", 2)),
+        (b"a" * (MAX_FILE_SIZE + 1), wording("is-bytes-long-the-limit-is", "25,000,001", "25,000,000")),
     ],
 )
 def test_what_is_no_text_is_named(content: bytes, said: str) -> None:

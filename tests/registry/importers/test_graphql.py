@@ -32,14 +32,14 @@ def test_of_203_root_fields_200_are_kept_and_three_named_as_left_out() -> None:
     found = read(f"type Query {{\n{fields}\n}}")
     assert len(found.document["contracts"][0]["operations"]) == 200
     [note] = found.left_out
-    assert note.text.endswith(wording("the-first-200-are-kept"))
+    assert note.text.endswith(wording("the-first-are-kept-left-out", 200))
 
 
 @pytest.mark.parametrize(
     ("text", "problem"),
     [
         ("type Query {\n  a Int\n}", "line 2, column 5: expected “:”, found Name “Int”"),
-        ("type Query { a: " + "[" * 61 + "Int", wording("line-1-column-76-is-nested")),
+        ("type Query { a: " + "[" * 61 + "Int", wording("line-column-is-nested-more", 1, 76, 60)),
     ],
 )
 def test_what_is_wrong_is_said_with_line_and_column(text: str, problem: str) -> None:

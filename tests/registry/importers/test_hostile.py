@@ -151,7 +151,7 @@ def test_text_of_no_format_is_refused_with_what_to_do() -> None:
     with pytest.raises(InvalidRecord) as caught:
         read("Dear all,\nplease find attached")
     [problem] = caught.value.problems
-    assert problem.message == wording("line-1-column-1-is-no")
+    assert problem.message == wording("line-column-is-not-a-supported", 1, 1)
     assert problem.fix.startswith(wording("choose-one-of-integration"))
 
 

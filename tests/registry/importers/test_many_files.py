@@ -80,12 +80,12 @@ def test_a_missing_file_is_named_with_the_line_that_needs_it():
         (
             PAYMENTS | {"api/paths/payments.yaml": "$ref: b.yaml", "api/paths/b.yaml": "$ref: payments.yaml"},
             "api/openapi.yaml",
-            wording("ref-leads-in-a-circle"),
+            wording("line-ref-leads-in-a-circle", 4),
         ),
         (
             PROTOS | {"src/money.proto": '\nimport "shop/api.proto";'},
             "src/money.proto",
-            wording("import-leads-in-a-circle"),
+            wording("line-import-leads-in-a-circle", 2),
         ),
         (PROTOS | {"src/money.proto": "\nmessage {"}, "src/money.proto", "line 2, column 9"),
         ({"a.graphql": "type Query { a: B }", "b.graphql": "\ntype {"}, "b.graphql", "line 2, column 6"),

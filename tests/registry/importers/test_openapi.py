@@ -88,11 +88,11 @@ def test_a_selection_takes_a_tag_or_the_beginning_of_a_path() -> None:
 @pytest.mark.parametrize(
     ("text", "problem"),
     [
-        ('swagger: "1.2"\npaths: {}', wording("is-swagger-1-2-which")),
-        ("info: {}\nopenapi: 4.0.0", wording("names-no-openapi-version-3")),
-        ("openapi: 3.1.0\npaths: [a]", wording("line-2-column-1-paths-is")),
-        ('{"openapi": "3.1.0",\n "paths": }', wording("line-2-column-11-expecting")),
-        ("openapi: 3.1.0\npaths: .inf", wording("inf-is-not-a-number")),
+        ('swagger: "1.2"\npaths: {}', wording("line-column-is-swagger-which", 1, 1, "1.2")),
+        ("info: {}\nopenapi: 4.0.0", wording("line-column-names-no-openapi", 2, 1, 3)),
+        ("openapi: 3.1.0\npaths: [a]", wording("line-column-paths-is-not-a", 2, 1)),
+        ('{"openapi": "3.1.0",\n "paths": }', wording("line-column-expecting-value", 2, 11)),
+        ("openapi: 3.1.0\npaths: .inf", wording("line-column-inf-is-not-a", 2, 8)),
     ],
 )
 def test_a_broken_file_is_refused_with_line_and_column(text: str, problem: str) -> None:

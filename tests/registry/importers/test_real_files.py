@@ -59,7 +59,7 @@ def counts(found: Imported) -> Counts:
 
 def test_of_604_operations_the_first_200_are_taken_and_404_listed_as_left_out() -> None:
     found = read(real("openapi3-flagsmith-800kB.yaml"))
-    beyond = [note for note in found.left_out if wording("a-contract-has-at-most") in note.text]
+    beyond = [note for note in found.left_out if wording("a-contract-has-at-most", 200) in note.text]
     assert len(beyond) == 404
     assert beyond[0].path_in_source.startswith("/paths/")
 
@@ -81,8 +81,8 @@ OPEN: dict[str, list[tuple[int, str]]] = {
     "asyncapi2-streetlights.json": [],
     "asyncapi2-user-signedup-avro.yaml": [(25, wording("the-key-is-described-not-named"))],
     "asyncapi3-adeo-kafka-request-reply.yml": [
-        (14, wording("on-3-servers-name-the-broker")),
-        (14, wording("on-3-servers-name-the-broker")),
+        (14, wording("on-servers-enter-the-brokers", 3)),
+        (14, wording("on-servers-enter-the-brokers", 3)),
         (70, wording("costingresponsechannel-has-no")),
         (115, wording("the-reply-address-is-set")),
         (173, wording("https-www-asyncapi-com-resources")),
@@ -94,7 +94,7 @@ OPEN: dict[str, list[tuple[int, str]]] = {
     "openapi31-ofrep.yaml": [
         (3, wording("this-server-has-no-complete")),
         (77, wording("example-does-not-match-its-schema")),
-        (180, wording("example-does-not-match-its-schema-flags")),
+        (180, wording("example-does-not-match-its-schema-flags", 0)),
         (239, wording("a-contract-has-one-way-to")),
     ],
 }

@@ -93,6 +93,6 @@ def test_thousands_of_operations_are_narrowed_without_hiding_other_notes():
     paths = {f"/v2/r{n // 10}/{n}": {"get": {"tags": [f"t{n // 10}"]}} for n in range(2_500)}
     found = read(json.dumps({"openapi": "3.1.0", "paths": paths}), asked=ImportOptions(only=("t249", "/v2/r1", "typo")))
     assert len(found.document["contracts"][0]["operations"]) == 20
-    assert {wording("1-980-more-operations-are"), wording("no-operation-has-the-tag")} <= {
+    assert {wording("more-operations-are-not", "1,980"), wording("no-operation-has-the-tag")} <= {
         each.text for each in found.left_out
     }

@@ -109,7 +109,7 @@ def test_an_older_database_is_refused_until_its_epoch_is_raised(
     with transaction.atomic():
         without_triggers("UPDATE registry_releasecounter SET number = 1")
         without_triggers("DELETE FROM registry_release WHERE number = 2")
-    with pytest.raises(reading.Older, match=wording.pattern("production-is-at-1-and-was")):
+    with pytest.raises(reading.Older, match=wording.pattern("production-is-at-and-was-at", 1, 2)):
         followed.look()
     assert followed.snapshot.numbers["production"] == 2
     ReleaseCounter.objects.filter(environment=production.environment).update(epoch=2)

@@ -80,15 +80,19 @@ def test_whatever_is_asked_what_is_served_is_within_the_bounds(contracts: dict[s
         (
             "retry",
             {"max_retries": 11},
-            ("contracts[payments-api].policy.retry.max_retries", wording("is-more-than-10")),
+            ("contracts[payments-api].policy.retry.max_retries", wording("is-more-than", 10)),
         ),
-        ("timeouts", {"total_ms": 0}, ("contracts[payments-api].policy.timeouts.total_ms", wording("is-less-than-1"))),
+        (
+            "timeouts",
+            {"total_ms": 0},
+            ("contracts[payments-api].policy.timeouts.total_ms", wording("is-less-than-2", 1)),
+        ),
         (
             "rate_limit",
             {"requests_per_minute": 100},
             (
                 "contracts[payments-api].policy.rate_limit.requests_per_minute",
-                wording("120-calls-a-minute-are"),
+                wording("calls-a-minute-are-expected", 120, 100),
             ),
         ),
         (

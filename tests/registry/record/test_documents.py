@@ -71,12 +71,12 @@ def test_numbers_in_yaml_become_decimal_text() -> None:
             Problem(
                 "sla.rto",
                 wording("is-not-an-iso-8601-duration"),
-                wording("write-pt15m-for-15-minutes"),
+                wording("write-pt15m-for-minutes-pt4h", 15, 4, 7),
             ),
         ),
         (
             {"sla": {"availability_percent": "101"}},
-            Problem("sla.availability_percent", "cannot be more than 100", wording("write-a-number-from-0")),
+            Problem("sla.availability_percent", "cannot be more than 100", wording("write-a-number-from-to", 0, 100)),
         ),
         (
             {"contracts": [{"name": "api", "policy": {"retry": {"max_retries": 99}}}]},
@@ -87,7 +87,7 @@ def test_numbers_in_yaml_become_decimal_text() -> None:
             Problem(
                 "contracts[api].policy.retry.max_retries",
                 "is not a whole number",
-                wording("write-digits-only-such-as-3"),
+                wording("write-digits-only-such-as", 3),
             ),
         ),
         (
@@ -125,7 +125,7 @@ def test_something_else_than_a_mapping_is_refused() -> None:
 def test_a_document_of_many_megabytes_is_refused() -> None:
     example = "x" * 190_000
     document = {"events": [{"name": f"order.N{number}", "example": example} for number in range(12)]}
-    assert wording("the-limit-is-2-000-000") in problems_of(document)[0].message
+    assert wording("the-limit-is", "2,000,000") in problems_of(document)[0].message
 
 
 def test_lines_of_pasted_text_end_as_on_unix() -> None:

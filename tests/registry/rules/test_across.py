@@ -83,7 +83,7 @@ CASES: list[tuple[dict[str, DesignRecord], list[Said]]] = [
                 W,
                 "contracts[orders-payments].policy.retry.max_retries",
                 "4 attempts × 3 × 4 = 48 calls reach ledger at worst: shop → orders → payments → ledger.",
-                wording("retry-in-one-place-of-a-2"),
+                wording("retry-in-only-one-place-of", 16),
                 ["1.0 of above", "draft 1.0 of draft-below"],
             )
         ],
@@ -103,7 +103,7 @@ CASES: list[tuple[dict[str, DesignRecord], list[Said]]] = [
                 W,
                 "contracts[orders-payments].policy.environments[eu].retry.max_retries",
                 "4 attempts × 5 = 20 calls reach ledger at worst in eu: orders → payments → ledger.",
-                wording("retry-in-one-place-of-a"),
+                wording("retry-in-only-one-place-of", 5),
                 ["1.0 of below"],
             )
         ],
@@ -118,8 +118,8 @@ CASES: list[tuple[dict[str, DesignRecord], list[Said]]] = [
                 "chain-budget",
                 W,
                 "contracts[shop-orders].policy.timeouts.total_ms",
-                wording("the-call-ends-after-2"),
-                wording("raise-the-timeout-above-7"),
+                wording("the-call-ends-after-ms-but", "2,000", "7,500"),
+                wording("raise-the-timeout-above-ms-or", "7,500"),
                 ["1.0 of below"],
             )
         ],
@@ -136,8 +136,8 @@ CASES: list[tuple[dict[str, DesignRecord], list[Said]]] = [
                 "chain-impatient",
                 W,
                 "contracts[payments-ledger].policy.timeouts.total_ms",
-                wording("this-call-may-take-7"),
-                wording("take-less-than-2-000-ms"),
+                wording("this-call-may-take-ms-but", "7,500", "2,000", 1),
+                wording("use-less-than-ms-or-agree", "2,000"),
                 ["1.0 of above", "draft 1.0 of draft-open", "1.0 of app"],
             )
         ],
@@ -217,7 +217,7 @@ CASES: list[tuple[dict[str, DesignRecord], list[Said]]] = [
                 "provider-oversubscribed",
                 W,
                 "contracts[orders-payments].policy.rate_limit.requests_per_minute",
-                wording("3-contracts-may-send-payments"),
+                wording("contracts-may-send-payments", 3, "1,300", 600, "1,200"),
                 wording("agree-on-shares-or-on-a"),
                 ["1.0 of app", "1.0 of desk"],
             )
@@ -233,7 +233,7 @@ CASES: list[tuple[dict[str, DesignRecord], list[Said]]] = [
                 "provider-oversubscribed",
                 H,
                 "contracts[orders-payments].policy.rate_limit.requests_per_minute",
-                wording("2-contracts-may-send-payments"),
+                wording("contracts-may-send-payments", 2, "1,300", 600, "1,200"),
                 wording("say-whether-the-provider"),
                 ["1.0 of app"],
             )
@@ -380,5 +380,5 @@ def test_any_records_can_be_compared_and_every_finding_points_at_a_field(drawn: 
 
 def test_a_finding_without_others_is_what_it_was() -> None:
     assert Finding("a", W, "", "", "").others == ()
-    assert Other("orders-to-stock", "0.2", "in_review", "").title == wording("in-review-0-2-of-orders")
+    assert Other("orders-to-stock", "0.2", "in_review", "").title == wording("in-review-of-orders-to-stock", "0.2")
     assert copy.copy(Other("a", "1.2", "approved", "")).title == "1.2 of a"

@@ -37,8 +37,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "retry-delays-count",
                 "contracts[payments-api].policy.retry.delays_ms",
-                wording("1-delay-for-2-retries"),
-                wording("list-2-or-set-max-retries"),
+                wording("delay-for-retries", 1, 2),
+                wording("list-or-set-max-retries-to", 2, 1),
             )
         ],
     ),
@@ -48,7 +48,7 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "retry-delays-unused",
                 "contracts[payments-api].policy.retry.delays_ms",
-                wording("the-strategy-is-exponential"),
+                wording("the-strategy-is-exponential", 200, 400),
                 wording("remove-the-delays-or-choose"),
             )
         ],
@@ -59,8 +59,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "retry-delay-range",
                 "contracts[payments-api].policy.retry.delays_ms",
-                wording("holds-0-ms"),
-                wording("write-delays-from-1-to-86"),
+                wording("contains-ms", 0),
+                wording("write-delays-from-to-ms", 1, "86,400,000"),
             )
         ],
     ),
@@ -70,7 +70,7 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "retry-delays-shrink",
                 "contracts[payments-api].policy.retry.delays_ms",
-                wording("the-wait-of-400-ms-follows"),
+                wording("the-wait-of-ms-follows-one", 400, 800),
                 wording("put-the-delays-in-growing"),
             )
         ],
@@ -81,8 +81,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "retry-base-delay",
                 "contracts[payments-api].policy.retry.base_delay_ms",
-                wording("2-retries-exponential-but-no"),
-                wording("state-the-wait-before-the"),
+                wording("retries-exponential-but-no", 2),
+                wording("state-the-wait-before-the", 200),
             )
         ],
     ),
@@ -92,8 +92,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "retry-multiplier",
                 "contracts[payments-api].policy.retry.multiplier",
-                wording("waits-are-multiplied-by-1-so"),
-                wording("choose-a-multiplier-above-1"),
+                wording("waits-are-multiplied-by-so", 1),
+                wording("choose-a-multiplier-above-such", 1, 2),
             )
         ],
     ),
@@ -103,7 +103,7 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "retry-cap-below-base",
                 "contracts[payments-api].policy.retry.max_delay_ms",
-                wording("no-wait-is-longer-than-100"),
+                wording("the-maximum-delay-is-ms-but", 100, 200),
                 wording("raise-the-maximum-delay-or"),
             )
         ],
@@ -125,8 +125,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "retry-many",
                 "contracts[payments-api].policy.retry.max_retries",
-                wording("9-retries-make-up-to-10"),
-                wording("use-5-or-fewer-and-a"),
+                wording("retries-turn-each-call-into-up", 9, 10),
+                wording("use-or-fewer-and-a-queue", 5),
             )
         ],
     ),
@@ -136,8 +136,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "retry-grpc-attempts",
                 "contracts[payments-api].policy.retry.max_retries",
-                wording("5-retries-are-6-attempts-grpc"),
-                wording("use-4-retries-or-fewer"),
+                wording("retries-are-attempts-grpc", 5, 6, 5),
+                wording("use-retries-or-fewer", 4),
             )
         ],
     ),
@@ -147,14 +147,14 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "retry-unsafe",
                 "contracts[payments-api].policy.retry.max_retries",
-                wording("post-payments-is-retried-up-to-2"),
-                wording("make-the-provider-honour-an"),
+                wording("post-payments-is-retried-up-to-times", 2),
+                wording("make-the-provider-support-an", 0),
             ),
             (
                 "retry-unsafe",
                 "contracts[payments-api].policy.environments[staging].retry.max_retries",
                 wording("post-payments-is-retried-once-2"),
-                wording("make-the-provider-honour-an"),
+                wording("make-the-provider-support-an", 0),
             ),
         ],
     ),
@@ -164,7 +164,7 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "retry-without-key",
                 "contracts[payments-api].policy.retry.max_retries",
-                wording("post-payments-is-retried-up-to"),
+                wording("post-payments-is-retried-up-to", 2),
                 wording("name-the-header-such-as"),
             ),
             (
@@ -181,8 +181,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "retry-forbidden",
                 "contracts[payments-api].policy.retry.retry_on_statuses",
-                wording("400-is-retried-but-for-400"),
-                wording("take-400-out-of-the-list"),
+                wording("is-retried-but-for-the-error", 400, 400),
+                wording("remove-from-the-list-or-change", 400),
             )
         ],
     ),
@@ -192,8 +192,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "retry-credentials",
                 "contracts[payments-api].policy.retry.retry_on_statuses",
-                wording("401-is-retried-up-to-2-2"),
-                wording("take-401-out-and-give-it"),
+                wording("is-retried-up-to-times-and", 401, 2),
+                wording("remove-and-give-it-the-action", 401),
             )
         ],
     ),
@@ -203,8 +203,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "retry-credentials",
                 "contracts[payments-api].policy.retry.retry_on_statuses",
-                wording("401-is-retried-up-to-2"),
-                wording("take-401-out-and-give-it"),
+                wording("is-retried-up-to-times-new", 401, 2),
+                wording("remove-and-give-it-the-action", 401),
             )
         ],
     ),
@@ -219,8 +219,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "retry-credentials",
                 "contracts[payments-api].policy.retry.retry_on_statuses",
-                wording("401-is-retried-once-and-once"),
-                wording("take-401-out-and-give-it"),
+                wording("is-retried-once-and-once-more", 401),
+                wording("remove-and-give-it-the-action", 401),
             )
         ],
     ),
@@ -230,7 +230,7 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "retry-fail-fast",
                 "contracts[payments-api].policy.retry.retry_on_statuses",
-                wording("retried-while-the-breaker-is"),
+                wording("retried-while-the-breaker-is", 500, 502, 503),
                 wording("leave-it-if-that-is-meant"),
             )
         ],
@@ -241,8 +241,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "retry-promised",
                 "contracts[payments-api].policy.retry.retry_on_statuses",
-                wording("the-error-table-retries-429"),
-                wording("add-429-to-the-list-or"),
+                wording("the-error-table-retries-but", 429),
+                wording("add-to-the-list-or-change", 429),
             )
         ],
     ),
@@ -252,8 +252,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "retry-client-error",
                 "contracts[payments-api].policy.retry.retry_on_statuses",
-                wording("404-says-that-the-request-is"),
-                wording("take-404-out-or-explain-it"),
+                wording("is-a-client-error-repeating", 404),
+                wording("remove-or-explain-it-in-the", 404),
             )
         ],
     ),
@@ -263,8 +263,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "retry-success",
                 "contracts[payments-api].policy.retry.retry_on_statuses",
-                wording("202-is-no-failure"),
-                wording("take-202-out-of-the-list"),
+                wording("is-not-an-error-status", 202),
+                wording("remove-from-the-list", 202),
             )
         ],
     ),
@@ -285,8 +285,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "budget-exceeded",
                 "contracts[payments-api].policy.timeouts.total_ms",
-                wording("3-attempts-of-2-000-ms"),
-                wording("raise-the-total-to-6-600"),
+                wording("attempts-of-ms-and-waits-of", 3, "2,000", 600, "6,600", "5,000"),
+                wording("raise-the-total-to-ms-shorten", "6,600"),
             )
         ],
     ),
@@ -296,8 +296,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "attempt-above-total",
                 "contracts[payments-api].policy.retry.attempt_timeout_ms",
-                wording("one-attempt-may-take-2-000"),
-                wording("lower-the-attempt-timeout-to-1"),
+                wording("one-attempt-may-take-ms-but", "2,000", "1,500"),
+                wording("lower-the-attempt-timeout-to", "1,500"),
             )
         ],
     ),
@@ -307,8 +307,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "read-above-total",
                 "contracts[payments-api].policy.timeouts.read_ms",
-                wording("the-read-timeout-of-2-000"),
-                wording("lower-it-to-1-500-ms"),
+                wording("the-read-timeout-of-ms-is", "2,000", "1,500"),
+                wording("lower-it-to-ms-or-less", "1,500"),
             )
         ],
     ),
@@ -318,8 +318,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "connect-above-total",
                 "contracts[payments-api].policy.timeouts.connect_ms",
-                wording("the-connect-timeout-of-500-ms"),
-                wording("lower-it-below-400-ms"),
+                wording("the-connect-timeout-of-ms-is-longer", 500, 400),
+                wording("lower-it-below-ms", 400),
             )
         ],
     ),
@@ -329,8 +329,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "connect-above-read",
                 "contracts[payments-api].policy.timeouts.connect_ms",
-                wording("the-connect-timeout-of-3-000"),
-                wording("lower-it-500-ms-is-plenty"),
+                wording("the-connect-timeout-of-ms-is", "3,000", "2,000"),
+                wording("lower-it-within-one-network-ms", 500),
             )
         ],
     ),
@@ -340,8 +340,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "attempt-below-read",
                 "contracts[payments-api].policy.retry.attempt_timeout_ms",
-                wording("an-attempt-ends-after-1-000"),
-                wording("raise-it-to-2-000-ms"),
+                wording("an-attempt-ends-after-ms", "1,000", "2,000"),
+                wording("raise-it-to-ms-or-more", "2,000"),
             )
         ],
     ),
@@ -351,8 +351,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "total-below-latency",
                 "contracts[payments-api].policy.timeouts.total_ms",
-                wording("calls-end-after-8-000-ms"),
-                wording("raise-the-total-above-9-000"),
+                wording("calls-end-after-ms-but-the", "8,000", "9,000"),
+                wording("raise-the-total-above-ms-or", "9,000"),
             )
         ],
     ),
@@ -362,8 +362,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "attempt-below-latency",
                 "contracts[payments-api].policy.retry.attempt_timeout_ms",
-                wording("attempts-end-after-2-000-ms"),
-                wording("raise-the-attempt-timeout"),
+                wording("attempts-end-after-ms-but-the", "2,000", "2,500"),
+                wording("raise-the-attempt-timeout", "2,500"),
             )
         ],
     ),
@@ -373,8 +373,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "breaker-never-opens",
                 "contracts[payments-api].policy.circuit_breaker.minimum_calls",
-                wording("30-calls-a-minute-put-15"),
-                wording("use-7-or-a-longer-window"),
+                wording("calls-a-minute-put-in-a", 30, 15, 30, 20),
+                wording("use-or-a-longer-window", 7),
             )
         ],
     ),
@@ -384,8 +384,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "breaker-minimum-missing",
                 "contracts[payments-api].policy.circuit_breaker.minimum_calls",
-                wording("no-minimum-is-stated-common"),
-                wording("state-it-such-as-30"),
+                wording("no-minimum-is-stated-common", 100, 60),
+                wording("state-it-such-as", 30),
             )
         ],
     ),
@@ -396,7 +396,7 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
                 "breaker-hair-trigger",
                 "contracts[payments-api].policy.circuit_breaker.minimum_calls",
                 wording("the-breaker-opens-after-a"),
-                wording("use-2-or-more-such-as"),
+                wording("use-or-more-such-as", 2, 10),
             )
         ],
     ),
@@ -407,7 +407,7 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
                 "breaker-all-must-fail",
                 "contracts[payments-api].policy.circuit_breaker.failure_percent",
                 wording("one-success-in-the-window"),
-                wording("use-less-such-as-50"),
+                wording("use-less-such-as", 50),
             )
         ],
     ),
@@ -417,8 +417,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "breaker-alert-never",
                 "contracts[payments-api].policy.circuit_breaker.alert_after_seconds",
-                wording("the-alert-waits-for-60-s"),
-                wording("use-30-s-or-less"),
+                wording("the-alert-waits-for-s-but", 60, 30),
+                wording("use-s-or-less", 30),
             )
         ],
     ),
@@ -428,8 +428,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "breaker-window-short",
                 "contracts[payments-api].policy.circuit_breaker.window_seconds",
-                wording("the-window-is-3-s-two"),
-                wording("use-4-s-or-more"),
+                wording("the-window-is-s-two-attempts", 3, "4,000"),
+                wording("use-s-or-more", 4),
             )
         ],
     ),
@@ -439,8 +439,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "breaker-one-call",
                 "contracts[payments-api].policy.circuit_breaker.minimum_calls",
-                wording("one-call-makes-up-to-3"),
-                wording("use-more-than-3"),
+                wording("one-call-makes-up-to-attempts", 3, 3),
+                wording("use-more-than", 3),
             )
         ],
     ),
@@ -450,8 +450,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "burst-below-rate",
                 "contracts[payments-api].policy.rate_limit.burst_per_second",
-                wording("4-a-second-are-240-a"),
-                wording("use-5-or-more"),
+                wording("a-second-are-a-minute-below", 4, 240, 300),
+                wording("use-or-more", 5),
             )
         ],
     ),
@@ -461,8 +461,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "burst-above-rate",
                 "contracts[payments-api].policy.rate_limit.burst_per_second",
-                wording("400-a-second-are-more-than"),
-                wording("use-less-than-300"),
+                wording("a-second-are-more-than-in", 400, 300),
+                wording("use-less-than", 300),
             )
         ],
     ),
@@ -472,8 +472,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "quota-unreachable",
                 "contracts[payments-api].policy.rate_limit.daily_quota",
-                wording("300-a-minute-are-432-000"),
-                wording("use-less-than-432-000-or"),
+                wording("a-minute-are-a-day-the", 300, "432,000", "1,000,000"),
+                wording("use-less-than-or-leave-the", "432,000"),
             )
         ],
     ),
@@ -483,7 +483,7 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "quota-in-minutes",
                 "contracts[payments-api].policy.rate_limit.daily_quota",
-                wording("at-300-a-minute-6-000"),
+                wording("at-a-minute-last-minutes", 300, "6,000", 20),
                 wording("raise-the-quota-or-lower-the"),
             )
         ],
@@ -494,7 +494,7 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "quota-below-load",
                 "contracts[payments-api].policy.rate_limit.daily_quota",
-                wording("120-calls-a-minute-are-57"),
+                wording("calls-a-minute-are-in-eight", 120, "57,600", "50,000"),
                 wording("raise-the-quota-or-correct-the"),
             )
         ],
@@ -505,8 +505,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "limit-below-load",
                 "contracts[payments-api].policy.rate_limit.requests_per_minute",
-                wording("120-calls-a-minute-are-2"),
-                wording("allow-more-than-120-or-correct"),
+                wording("calls-a-minute-are-expected-but", 120, 100),
+                wording("allow-more-than-or-correct-the", 120),
             )
         ],
     ),
@@ -516,8 +516,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "limit-above-provider",
                 "contracts[payments-api].policy.rate_limit.requests_per_minute",
-                wording("300-a-minute-are-allowed-but"),
-                wording("use-200-or-less"),
+                wording("a-minute-are-allowed-but-the", 300, 200),
+                wording("use-or-less", 200),
             )
         ],
     ),
@@ -527,8 +527,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "retries-above-provider",
                 "contracts[payments-api].policy.rate_limit.requests_per_minute",
-                wording("with-2-retries-300-a-minute"),
-                wording("use-200-a-minute-or-fewer"),
+                wording("with-retries-a-minute-become", 2, 300, 900, 600),
+                wording("use-a-minute-or-fewer-retries", 200),
             )
         ],
     ),
@@ -538,8 +538,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "limit-unhandled",
                 "contracts[payments-api].policy.rate_limit.requests_per_minute_action",
-                wording("calls-beyond-the-limit-get-429"),
-                wording("add-429-with-back-off-as"),
+                wording("calls-beyond-the-limit-get-but", 429),
+                wording("add-with-back-off-as-retry", 429),
             )
         ],
     ),
@@ -549,7 +549,7 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "wait-above-total",
                 "contracts[payments-api].policy.rate_limit.requests_per_minute_action",
-                wording("a-call-may-wait-up-to"),
+                wording("a-call-may-wait-up-to", "60,000", "8,000"),
                 wording("reject-with-retry-after"),
             )
         ],
@@ -681,8 +681,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "rotation-slow",
                 "contracts[payments-api].authentication.rotation_period",
-                wording("credentials-change-every-730"),
-                wording("change-them-every-90-days-such"),
+                wording("credentials-change-every-days", 730),
+                wording("change-them-every-days-such-as", 90),
             )
         ],
     ),
@@ -725,8 +725,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "error-rows-overlap",
                 "contracts[payments-api].errors",
-                wording("the-rows-503-504-and-5xx"),
-                wording("give-503-a-row-of-its"),
+                wording("the-rows-and-xx-all-cover", "503-504", 503),
+                wording("give-a-row-of-its-own", 503),
             )
         ],
     ),
@@ -736,7 +736,7 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "error-action-unfit",
                 "contracts[payments-api].errors[400].action",
-                wording("400-says-the-request-is-wrong"),
+                wording("means-that-the-request-is", 400),
                 wording("choose-fix-the-request-or"),
             )
         ],
@@ -747,7 +747,7 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "refresh-impossible",
                 "contracts[payments-api].errors",
-                wording("401-refreshes-credentials-api"),
+                wording("refreshes-credentials-api-key", 401),
                 wording("use-alert-and-stop"),
             )
         ],
@@ -758,7 +758,7 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "errors-uncovered",
                 "contracts[payments-api].errors",
-                wording("nothing-is-said-of-403"),
+                wording("not-covered", 403),
                 wording("add-rows-for-them"),
             )
         ],
@@ -770,7 +770,7 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
                 "error-codes-foreign",
                 "contracts[payments-api].errors",
                 wording("unavailable-does-not-occur"),
-                wording("write-statuses-such-as-503"),
+                wording("write-statuses-such-as", 503),
             )
         ],
     ),
@@ -854,7 +854,7 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "operation-twice",
                 "contracts[payments-api].operations",
-                wording("post-payments-is-described-2"),
+                wording("post-payments-is-described", 2),
                 wording("merge-them-or-correct-a-path"),
             )
         ],
@@ -888,7 +888,7 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
                 "answer-missing",
                 "contracts[payments-api].operations[create-payment].responses",
                 wording("no-answer-is-stated"),
-                wording("add-one-such-as-201-with"),
+                wording("add-one-such-as-with-its", 201),
             )
         ],
     ),
@@ -898,7 +898,7 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "answer-is-failure",
                 "contracts[payments-api].operations[create-payment].responses",
-                wording("404-is-no-success"),
+                wording("is-not-a-success-status", 404),
                 wording("move-it-to-the-error-table"),
             )
         ],
@@ -909,8 +909,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "answer-body-unexpected",
                 "contracts[payments-api].operations[create-payment].responses",
-                wording("204-has-no-body"),
-                wording("use-200-or-remove-the-body"),
+                wording("has-no-body", 204),
+                wording("use-or-remove-the-body", 200),
             )
         ],
     ),
@@ -920,7 +920,7 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "json-unreadable",
                 "events[payment.CAPTURED].example",
-                wording("is-not-json-line-2-column"),
+                wording("is-not-json-line-column-a", 1, 11),
                 "Remove the comma.",
             )
         ],
@@ -931,7 +931,7 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "schema-invalid",
                 "events[payment.CAPTURED].data_schema",
-                wording("is-not-a-json-schema"),
+                wording("is-not-a-json-schema-type", "2020-12"),
                 wording("fix-the-schema-there"),
             )
         ],
@@ -1086,7 +1086,7 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "dead-letter-retention",
                 "topics[payments.events].dead_letter",
-                wording("payments-events-dlq-keeps-7"),
+                wording("payments-events-dlq-keeps-days", 7, 7),
                 wording("keep-dead-letters-longer-than"),
             )
         ],
@@ -1097,8 +1097,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "queue-partitions",
                 "topics[payments.events.dlq].partitions",
-                wording("a-queue-has-no-3-partitions"),
-                wording("make-it-a-topic-or-use"),
+                wording("a-queue-has-no-partitions", 3),
+                wording("make-it-a-topic-or-use", 1),
             )
         ],
     ),
@@ -1108,8 +1108,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "replication-below-rpo",
                 "topics[payments.events].replication_factor",
-                wording("messages-are-kept-once-but-the"),
-                wording("use-3-or-promise-less"),
+                wording("there-is-only-one-replica-but", 0),
+                wording("use-replicas-or-a-longer-rpo", 3),
             )
         ],
     ),
@@ -1119,7 +1119,7 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "retention-below-rto",
                 "topics[payments.events].retention",
-                wording("messages-are-kept-for-10"),
+                wording("messages-are-kept-for-minutes", 10, 15),
                 wording("keep-them-for-longer-than-the"),
             )
         ],
@@ -1163,8 +1163,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "strict-without-key",
                 "ordering[payments.events].guarantee",
-                wording("payments-events-has-12"),
-                wording("state-the-topics-key-use-1"),
+                wording("payments-events-has-partitions", 12),
+                wording("state-the-topics-key-use", 1),
             )
         ],
     ),
@@ -1240,7 +1240,7 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "deduplication-window-short",
                 "deduplication.window",
-                wording("ids-are-kept-for-1-day"),
+                wording("ids-are-kept-for-day-but", 1, 14),
                 wording("use-p14d-or-more"),
             )
         ],
@@ -1274,7 +1274,7 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
                 "lag-unstated",
                 "consistency.max_lag_seconds",
                 wording("eventual-but-not-within-what"),
-                wording("state-it-such-as-60-s"),
+                wording("state-it-such-as-s", 60),
             )
         ],
     ),
@@ -1284,7 +1284,7 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "strong-with-lag",
                 "consistency.model",
-                wording("strong-yet-60-s-behind"),
+                wording("strong-but-a-lag-of-s", 60),
                 wording("choose-eventual-or-remove-the"),
             )
         ],
@@ -1295,7 +1295,7 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "lag-below-retries",
                 "consistency.max_lag_seconds",
-                wording("at-most-5-s-behind-but"),
+                wording("a-lag-of-at-most-s", 5, "8,000"),
                 wording("allow-more-lag-or-less-time"),
             )
         ],
@@ -1424,8 +1424,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "latency-alert-never",
                 "monitoring.metrics[integration_latency_seconds].threshold",
-                wording("the-alert-waits-for-more-than"),
-                wording("use-less-than-8-000-ms"),
+                wording("the-alert-waits-for-more-than", "9,000", "8,000"),
+                wording("use-less-than-ms", "8,000"),
             )
         ],
     ),
@@ -1455,7 +1455,7 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "counter-alert",
                 "monitoring.metrics[integration_requests_total].condition",
-                wording("a-counter-passes-100-some-day"),
+                wording("the-counter-exceeds-eventually", 100),
                 wording("alert-on-its-rate-as-a"),
             )
         ],
@@ -1499,7 +1499,7 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "alert-without-route",
                 "monitoring.alert_routes",
-                wording("5-metrics-alert-but-there-is"),
+                wording("metrics-have-alerts-but-there", 5),
                 wording("add-a-route"),
             )
         ],
@@ -1544,7 +1544,7 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
                 "error-scenario-missing",
                 "testing.scenarios",
                 wording("no-scenario-tries-rate-limit"),
-                wording("add-it-expected-429-is-handled"),
+                wording("add-it-expected-is-handled-and", 429),
             )
         ],
     ),
@@ -1604,7 +1604,7 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "personal-data-example",
                 "contracts[payments-api].operations[create-payment].request_example",
-                wording("holds-a-number-like-a-payment"),
+                wording("contains-what-looks-like-a", 1881),
                 wording("replace-it-with-made-up"),
             ),
         ],
@@ -1626,8 +1626,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "token-outlives-key",
                 "contracts[payments-api].authentication.token_lifetime",
-                wording("a-token-lives-for-90-days"),
-                wording("use-much-less-than-90-days"),
+                wording("a-token-lives-for-days-but", 90, 90),
+                wording("use-much-less-than-days-such", 90),
             )
         ],
     ),
@@ -1637,7 +1637,7 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "token-long-lived",
                 "contracts[payments-api].authentication.token_lifetime",
-                wording("a-leaked-token-works-for-up"),
+                wording("a-leaked-token-works-for-up", 2),
                 wording("use-a-day-at-most-such"),
             )
         ],
@@ -1659,8 +1659,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "breaker-below-normal",
                 "contracts[payments-api].policy.circuit_breaker.failure_percent",
-                wording("the-breaker-opens-at-50-of"),
-                wording("use-far-more-than-50-or"),
+                wording("the-breaker-opens-at-of", 50, 50),
+                wording("use-much-more-than-or-promise", 50),
             )
         ],
     ),
@@ -1670,8 +1670,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "error-alert-below-promise",
                 "monitoring.metrics[integration_error_rate].threshold",
-                wording("the-alert-fires-above-5-but"),
-                wording("use-more-than-6"),
+                wording("the-alert-fires-above-but-may", 5, 6),
+                wording("use-more-than-2", 6),
             )
         ],
     ),
@@ -1681,7 +1681,7 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "alert-after-rto",
                 "monitoring.metrics[integration_circuit_open].lasting",
-                wording("the-alert-waits-for-20-seconds"),
+                wording("the-alert-waits-for-seconds", 20, 20),
                 wording("alert-after-a-small-part-of"),
             )
         ],
@@ -1692,8 +1692,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "circuit-alert-never",
                 "monitoring.metrics[integration_circuit_open].lasting",
-                wording("the-alert-waits-for-1-minute"),
-                wording("use-30-s-or-less"),
+                wording("the-alert-waits-for-minute-but", 1, 30),
+                wording("use-s-or-less", 30),
             )
         ],
     ),
@@ -1725,7 +1725,7 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "rto-breaks-availability",
                 "sla.rto",
-                wording("it-may-be-down-for-4"),
+                wording("the-integration-may-be-down", 4, "99.95", 21, 36),
                 wording("shorten-the-rto-or-promise"),
             )
         ],
@@ -1736,8 +1736,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "replication-unstated",
                 "topics[payments.events].replication_factor",
-                wording("the-rpo-is-0-but-not"),
-                wording("state-it-3"),
+                wording("the-rpo-is-but-the-replication", 0),
+                wording("state-it", 3),
             )
         ],
     ),
@@ -1747,8 +1747,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "deduplication-below-retries",
                 "deduplication.window",
-                wording("ids-are-kept-for-6-seconds"),
-                wording("use-7-s-or-more"),
+                wording("ids-are-kept-for-seconds-but", 6, "6,600"),
+                wording("use-s-or-more", 7),
             )
         ],
     ),
@@ -1796,14 +1796,14 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "proto-invalid",
                 "contracts[payments-api].definition.proto",
-                wording("line-4-column-3-money-is"),
+                wording("line-column-money-is-not", 4, 3),
                 wording("declare-it-or-correct-the-name"),
             ),
             (
                 "proto-invalid",
                 "contracts[payments-api].definition.proto",
-                wording("line-4-column-15-the-number"),
-                wording("give-it-a-number-of-its-2"),
+                wording("line-column-the-number-of-sum", 4, 15, 1),
+                wording("give-it-a-number-of-its", 2),
             ),
         ],
     ),
@@ -1816,7 +1816,7 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "proto-import-missing",
                 "contracts[payments-api].definition.proto",
-                wording("line-2-column-8-shop"),
+                wording("line-column-shop-money-proto", 2, 8),
                 wording("copy-what-you-use-of-it"),
             ),
         ],
@@ -1827,7 +1827,7 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "graphql-invalid",
                 "contracts[payments-api].definition.graphql",
-                wording("line-2-column-19-unknown-type"),
+                wording("line-column-unknown-type-ordre", 2, 19),
                 wording("fix-the-graphql-there"),
             ),
         ],
@@ -1905,8 +1905,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "schedule-invalid",
                 "contracts[payments-api].definition.schedule",
-                wording("61-2-is-not-a-cron"),
-                wording("write-minute-hour-day-of-the"),
+                wording("is-not-a-cron-expression-2", 61, 2),
+                wording("write-minute-hour-day-of-the", 30, 2),
             ),
         ],
     ),
@@ -1917,7 +1917,7 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
                 "schedule-unread",
                 "contracts[payments-api].definition.schedule",
                 wording("no-times-can-be-worked-out"),
-                wording("write-it-like-daily-at-02"),
+                wording("write-it-like-daily-at-europe", "02:30"),
             ),
         ],
     ),
@@ -1938,7 +1938,7 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "source-unchecked",
                 f"contracts[payments-api].definition.{name}",
-                wording("the-sources-of-this-record-are"),
+                wording("the-sources-of-this-record-are", "250,000"),
                 wording("keep-the-services-and-types"),
             )
             for name in ("proto", "graphql")
@@ -1954,8 +1954,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "waits-above-total",
                 "contracts[payments-api].policy.timeouts.total_ms",
-                wording("the-waits-come-to-9-000"),
-                wording("raise-the-total-well-above-9"),
+                wording("the-waits-come-to-ms-more", "9,000", "8,000"),
+                wording("raise-the-total-well-above-ms", "9,000"),
             )
         ],
     ),
@@ -1965,8 +1965,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "timeout-tiny",
                 "contracts[payments-api].policy.retry.attempt_timeout_ms",
-                wording("9-ms-is-less-than-any"),
-                wording("use-10-ms-or-more-such"),
+                wording("ms-is-below-the-minimum-of", 9),
+                wording("use-ms-or-more-such-as", 10, 500),
             )
         ],
     ),

@@ -46,7 +46,7 @@ def test_whoever_waits_for_less_than_the_call_may_take_now_is_named() -> None:
     slow, slower = (record(calls("orders", "payments", total=each)) for each in (1_500, 3_000))
     (found,) = noticed(slow, slower, shop=SHOP)
     assert (found.text, found.verdict) == (
-        wording("shop-waits-2-000-ms-for"),
+        wording("shop-waits-ms-for-orders-this", "2,000", "3,000", "1,500"),
         "worse",
     )
     (fixed,) = noticed(slower, slow, shop=SHOP)
@@ -62,7 +62,7 @@ def test_those_who_share_a_provider_read_what_all_may_send() -> None:
         refunds=other,
     )
     assert (found.text, found.verdict) == (
-        wording("all-consumers-of-payments"),
+        wording("all-consumers-of-payments", 500, 300, 400),
         "worse",
     )
 

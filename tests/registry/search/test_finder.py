@@ -164,13 +164,13 @@ def test_a_revision_is_found_by_version_and_by_hash(approved: Integration, ann: 
     revision = approved.in_force
     assert revision is not None
     for text in ("orders-to-payments 1.0", "payments v1.0 in:revisions", f"{revision.content_hash[:8]} in:revisions"):
-        assert found(text, ann) == [wording("revision-orders-to-payments-1")], text
+        assert found(text, ann) == [wording("revision-orders-to-payments", "1.0")], text
     by_hash = found(revision.content_hash, ann)
-    assert by_hash[0] == wording("revision-orders-to-payments-1")
+    assert by_hash[0] == wording("revision-orders-to-payments", "1.0")
     assert by_hash[1:] == [
-        wording("release-orders-to-payments-1", name=name) for name in ("Production", "Staging", "Local")
+        wording("release-orders-to-payments-in", 1, name=name) for name in ("Production", "Staging", "Local")
     ]
-    assert found(f"{revision.etag} in:revisions", ann) == [wording("revision-orders-to-payments-1")]
+    assert found(f"{revision.etag} in:revisions", ann) == [wording("revision-orders-to-payments", "1.0")]
     assert found("1.0", ann) == found("orders 9.9", ann) == found(revision.content_hash[:7], ann) == []
 
 

@@ -82,7 +82,7 @@ def test_a_worker_that_dies_before_it_sends(
         assert job.state == "finished"
     else:
         assert (states(source), tried(job), stream.ids()) == (["uncertain"], ["unknown"], [])
-        assert job.trouble == wording("waits-for-a-person-of-1")
+        assert job.trouble == wording("needs-a-decision-for-messages", 1)
 
 
 @pytest.mark.parametrize("policy", Policy.values)

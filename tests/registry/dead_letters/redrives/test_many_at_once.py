@@ -75,7 +75,7 @@ def test_many_letters_take_two_people_however_many_redrives_they_are_in(
     chosen = [made.letter(source) for _ in range(8)]
     first = gathered(begun(*chosen[:3]))
     assert (first.state, first.second_because) == ("canary", "")
-    because = wording("together-with-the-3-that")
+    because = wording("together-with-the-that-otto", 3, 24, 5, 4)
     assert second_because(source, chosen[3:5], by=oncall) == because
     assert (second_because(source, chosen[3:4], by=oncall), second_because(source, chosen[3:7], by=cora)) == ("", "")
     second = gathered(begun(*chosen[3:5]))

@@ -36,7 +36,7 @@ def test_a_plan_says_all_that_is_known(source: DeadLetterSource, oncall: Person,
     assert (plan.failing_schema, plan.checked_schema, plan.unchecked_schema) == (1, 2, 1)
     assert plan.forbidden == (
         Forbidden(
-            wording("400-validation-error-fix-the"),
+            wording("payments-api-validation-error", 400),
             *("payments-api", "400", "VALIDATION_ERROR", "fix_request"),
             letters=1,
         ),
@@ -107,7 +107,7 @@ def test_more_than_one_redrive_sends_are_refused_before_anything_else_is_looked_
     monkeypatch.setattr("registry.dead_letters.redrives.plan.MAX_LETTERS", 2)
     with CaptureQueriesContext(connection) as captured:
         plan = make_plan(source, Selector(), by=oncall)
-    assert plan.refusals == (wording("one-redrive-sends-at-most-2"),)
+    assert plan.refusals == (wording("one-redrive-sends-at-most", 2),)
     assert (plan.total, plan.others, plan.sending) == (3, 3, 0)
     assert (plan.forbidden, plan.failing_schema, plan.keyed, plan.overtaken) == ((), 0, 0, Overtaken())
     read = [each["sql"] for each in captured if 'FROM "registry_deadletter"' in each["sql"]]
@@ -133,7 +133,7 @@ def test_a_plan_needs_the_second_by_what_it_holds(source: DeadLetterSource, onca
     route = route_of(source)
     assert second_because(route, 100, 0, by=oncall) == ""
     many = second_because(route, 101, 2, by=oncall)
-    assert many == wording("101-letters-are-more-than-100")
+    assert many == wording("messages-are-more-than-of-them", 101, 100, 2)
     source.integration.criticality = "critical"
     assert second_because(route, 1, 0, by=oncall) == wording("orders-to-payments-is-critical")
 
@@ -170,7 +170,7 @@ FAILURES = {
     ("Error", "status code: 400"): True,
     ("Error", "HTTP/1.1 400"): True,
     ("Error", "400 Client Error: Bad Request for url"): True,
-    ("Error", wording("the-provider-answered-400")): True,
+    ("Error", wording("the-provider-answered", 400)): True,
     ("Error", "failed (400)"): True,
     ("Error", "code=400, try later"): True,
     ("Error", "VALIDATION_ERROR: total"): True,

@@ -27,7 +27,7 @@ from tests import letters as made
 from tests.registry.dead_letters.redrives.redriving import Begin, Killed, Stream, dies, driven, freed, states
 from tests.wording import wording
 
-OVER = wording("its-retention-of-30-days-is")
+OVER = wording("its-retention-period-of-days", 30)
 
 
 def old(source: DeadLetterSource, **more: Any) -> DeadLetter:

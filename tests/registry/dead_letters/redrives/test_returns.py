@@ -133,12 +133,12 @@ def test_more_than_a_share_that_comes_back_stops_the_rest(source: DeadLetterSour
         RedriveItem.objects.filter(pk=item.pk).update(settled_at=now + timedelta(seconds=place))
     came = RedriveItem.objects.filter(letter__in=chosen[10:15])
     came.update(came_back=True)
-    assert waves.too_many_back(job) == wording("of-the-last-15-letters-5")
+    assert waves.too_many_back(job) == wording("of-the-last-messages-failed-again", 15, 5)
     RedriveItem.objects.filter(letter=chosen[59]).update(came_back=True)
     came.filter(letter__in=chosen[10:11]).update(came_back=False)
     assert waves.too_many_back(job) == "", "5 of the last 50 are 10 per cent"
     RedriveItem.objects.filter(letter=chosen[58]).update(came_back=True)
-    assert waves.too_many_back(job) == wording("of-the-last-50-letters-6")
+    assert waves.too_many_back(job) == wording("of-the-last-messages-failed-again", 50, 6)
     job.resumed_at = now + timedelta(seconds=100)
     assert waves.too_many_back(job) == "", "somebody looked at those"
 

@@ -134,7 +134,7 @@ def test_nothing_is_sent_while_the_consumers_breaker_is_open(
     report = reported(source, "open")
     assert sending.advance(job.pk) == 0
     job.refresh_from_db()
-    said = wording("waiting-for-the-circuit-breaker")
+    said = wording("waiting-for-the-circuit", 1, 1)
     assert (job.state, job.trouble, stream.ids()) == ("canary", said, [])
     InstanceReport.objects.filter(pk=report.pk).update(breakers={"payments-api": {"state": "half_open", "since": ""}})
     assert driven(job).state == "finished"
@@ -161,7 +161,7 @@ def test_the_oldest_letter_of_a_key_goes_first_and_one_that_is_uncertain_holds_t
     RedriveJob.objects.update(wave=2, state="running")
     job = driven(job)
     assert stream.ids() == [early.wire_id, other.wire_id]
-    assert job.trouble == wording("waits-for-a-person-of-1")
+    assert job.trouble == wording("needs-a-decision-for-messages", 1)
     actions.settle_uncertain(early, arrived=False, why="Not in the topic", by=oncall)
     item.refresh_from_db()
     assert (states(source), item.state) == (["queued", "queued", "presumed_resolved"], "waiting")
@@ -179,7 +179,7 @@ def test_what_can_no_longer_be_gathered_waits_for_a_person_and_holds_up_nobody(
     assert sending.drive() == 1
     job.refresh_from_db()
     other.refresh_from_db()
-    said = wording("its-letters-cannot-be-gathered")
+    said = wording("its-messages-cant-be-collected", 3)
     assert (job.state, job.paused_because, other.state) == ("paused", said, "finished")
 
 
@@ -196,7 +196,7 @@ def test_no_broker_is_called_for_letters_that_wait_for_a_person(
     monkeypatch.setattr(connections, "open", dies)
     assert sending.advance(freed(job).pk) == 0
     job.refresh_from_db()
-    assert job.trouble == wording("waits-for-a-person-of-1")
+    assert job.trouble == wording("needs-a-decision-for-messages", 1)
     DeadLetterSource.objects.update(unknown_policy="resend")
     with pytest.raises(Killed):
         sending.advance(job.pk)
@@ -277,7 +277,7 @@ def test_what_the_design_says_not_to_retry_is_left_out(source: DeadLetterSource,
     job = driven(begun())
     assert stream.ids() == [good.wire_id]
     item = RedriveItem.objects.get(letter=bad)
-    assert (item.state, item.note) == ("skipped", wording("400-validation-error-fix-the"))
+    assert (item.state, item.note) == ("skipped", wording("payments-api-validation-error", 400))
     assert (job.total, job.state, states(source)) == (1, "finished", ["open", "presumed_resolved"])
     driven(begun(bad, override_reason="The provider had it wrong"))
     assert stream.ids() == [good.wire_id, bad.wire_id]

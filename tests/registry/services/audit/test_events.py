@@ -81,17 +81,17 @@ def test_a_moved_moment_is_found(told: Integration, without_triggers: Callable[[
 
 def test_a_removed_event_is_found(told: Integration, without_triggers: Callable[[str], None]) -> None:
     without_triggers(f"DELETE FROM registry_event WHERE {SECOND}")
-    assert faults() == [(3, wording("follows-a-gap-2-missing"))]
+    assert faults() == [(3, wording("follows-a-gap-missing", 2))]
 
 
 def test_a_tail_that_was_cut_off_is_found(told: Integration, without_triggers: Callable[[str], None]) -> None:
     without_triggers("DELETE FROM registry_event WHERE chain = 'orders-to-payments' AND sequence > 2")
-    assert faults() == [(4, wording("is-missing-the-chain-ends-at-2"))]
+    assert faults() == [(4, wording("is-missing-the-chain-ends-at", 2, 4))]
 
 
 def test_a_chain_that_was_removed_is_found(told: Integration, without_triggers: Callable[[str], None]) -> None:
     without_triggers("DELETE FROM registry_event WHERE chain = 'orders-to-payments'")
-    assert faults() == [(4, wording("is-missing-the-chain-ends-at"))]
+    assert faults() == [(4, wording("is-missing-the-chain-ends-at", 0, 4))]
 
 
 def test_a_removed_head_is_found(told: Integration, without_triggers: Callable[[str], None]) -> None:
@@ -111,11 +111,11 @@ def test_a_last_event_that_was_replaced_is_found(told: Integration, without_trig
 def test_the_command_says_so(told: Integration, without_triggers: Callable[[str], None]) -> None:
     out, err = io.StringIO(), io.StringIO()
     call_command("verify_trail", stdout=out)
-    assert out.getvalue().endswith(wording("in-2-chains-read-every"))
+    assert out.getvalue().endswith(wording("in-chains-read-every-hash-is", 2))
     without_triggers(f"UPDATE registry_event SET kind = 'forged' WHERE {SECOND}")
     with pytest.raises(CommandError, match="1 faults found"):
         call_command("verify_trail", stderr=err)
-    assert err.getvalue() == wording("orders-to-payments-2-was")
+    assert err.getvalue() == wording("orders-to-payments-was-changed", 2)
 
 
 def test_each_chain_counts_for_itself(told: Integration) -> None:

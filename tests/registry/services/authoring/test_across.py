@@ -59,7 +59,7 @@ def test_a_chain_is_told_with_the_numbers_of_every_link(above: Integration, inte
     assert [each.title for each in found.others] == ["draft 0.1 of shop-to-orders"]
     [seen_from_above] = across_of(above)
     assert (seen_from_above.code, seen_from_above.message) == (found.code, found.message)
-    assert [each.title for each in seen_from_above.others] == [wording("draft-0-1-of-orders-to")]
+    assert [each.title for each in seen_from_above.others] == [wording("draft-of-orders-to-payments", "0.1")]
 
 
 def test_what_is_in_force_is_compared_and_not_the_draft_after_it(

@@ -72,7 +72,7 @@ def test_a_change_that_the_record_does_not_show_still_changes_the_etag(source, f
 def test_failures_name_the_file_change_nothing_and_notify_once(source, file_host):
     before = newest().etag, Event.objects.count()
     for path, response, message in (
-        ("api/openapi.yaml", "<!DOCTYPE html><title>Sign in", wording("api-openapi-yaml-line-1")),
+        ("api/openapi.yaml", "<!DOCTYPE html><title>Sign in", wording("api-openapi-yaml-line-is-a", 1)),
         ("api/openapi.yaml", 302, "api/openapi.yaml: redirects (302)"),
         ("api/openapi.yaml", 401, "api/openapi.yaml: access was refused"),
         ("api/openapi.yaml", "openapi: 3.1.0", "api/openapi.yaml: has no operations"),

@@ -62,7 +62,7 @@ def test_nothing_bears_more_tags_than_people_can_read(three: list[Integration], 
     labels.tag(keys(three[:1]), [f"t{n}" for n in range(20)], by=ann)
     outcome = labels.tag(keys(three[:2]), ["one-more"], by=ann)
     assert outcome.changed == 1
-    assert [why for _, why in outcome.refused] == [wording("would-bear-21-tags-20-are")]
+    assert [why for _, why in outcome.refused] == [wording("would-have-tags-is-the-maximum", 21, 20)]
     assert "one-more" not in tags(three[0])
 
 

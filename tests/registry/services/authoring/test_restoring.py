@@ -75,7 +75,7 @@ def test_a_draft_that_says_so_already_stays_without_an_event(second: Integration
 
 
 def test_what_is_in_force_is_not_restored_into_a_copy_of_itself(second: Integration, ann: Person) -> None:
-    with pytest.raises(Conflict, match=wording.pattern("1-1-which-is-in")):
+    with pytest.raises(Conflict, match=wording.pattern("which-is-in-force-is-identical", "1.1")):
         revisions.restore(second, version(second, "in-force"), by=ann)
     assert Revision.objects.filter(integration=second).count() == 2
 

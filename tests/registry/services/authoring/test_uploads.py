@@ -48,7 +48,7 @@ def test_the_oldest_of_a_persons_files_make_room(ann: Person) -> None:
 
 
 def test_what_cannot_be_read_is_not_kept(ann: Person) -> None:
-    with pytest.raises(Invalid, match=wording.pattern("line-1-column-1-is-no")):
+    with pytest.raises(Invalid, match=wording.pattern("line-column-is-not-a-supported", 1, 1)):
         uploads.keep(b"Dear all,", filename="a.txt", by=ann)
     with pytest.raises(Invalid, match=wording.pattern("is-a-gzip-archive")):
         uploads.keep(b"\x1f\x8b\x08\x00\xff", filename="a.yaml", by=ann)

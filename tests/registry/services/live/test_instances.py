@@ -121,7 +121,7 @@ def test_a_process_that_takes_ever_new_names_is_told_so(report: Any, monkeypatch
     monkeypatch.setattr(instances, "MAX_INSTANCES", 2)
     report("one")
     report("two")
-    with pytest.raises(Invalid, match=wording.pattern("exceeds-the-limit-of-2")):
+    with pytest.raises(Invalid, match=wording.pattern("exceeds-the-limit-of-instances", 2)):
         report("three")
     report("one")
 

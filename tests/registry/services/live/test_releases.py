@@ -107,7 +107,7 @@ def test_after_a_restore_all_that_is_in_force_is_released_again_in_a_higher_epoc
 def test_the_command_after_a_restore_names_who_releases(approved: Integration, zoe: Person, ann: Person) -> None:
     told = StringIO()
     call_command("raise_epoch", by="zoe", stdout=told)
-    assert told.getvalue().startswith(wording("3-releases-made-again"))
+    assert told.getvalue().startswith(wording("releases-made-again", 3))
     for nobody, said in (("ann", "Only approvers"), ("unknown", wording("nobody-active-is-called"))):
         with pytest.raises(CommandError, match=said):
             call_command("raise_epoch", by=nobody)

@@ -95,7 +95,7 @@ def test_rolling_back_is_a_new_release_with_a_reason(
     first = Release.objects.get(environment=place["staging"], number=1)
     with pytest.raises(Invalid, match="reason"):
         releases.roll_back(first, by=zoe, reason="")
-    with pytest.raises(Conflict, match=wording.pattern("serves-release-2-by-now-you")):
+    with pytest.raises(Conflict, match=wording.pattern("serves-release-now-you-saw", 2, 1)):
         releases.roll_back(first, by=zoe, reason="Too fast", seen=1)
     release = releases.roll_back(first, by=zoe, reason="Too fast", seen=2)
     assert (release.number, release.revision.version, release.kind, release.reason) == (
@@ -159,11 +159,11 @@ def test_it_never_goes_back_behind_what_was_released_meanwhile(
     promoted = schedules.schedule(second, place["production"], due_at=due_at, by=zoe)
     approve_next(approved, ann, sign, lambda policy: policy["timeouts"].update(total_ms=8_000))
     at_once.refresh_from_db()
-    assert (at_once.state, at_once.outcome_note) == ("cancelled", wording("1-2-was-approved-meanwhile"))
+    assert (at_once.state, at_once.outcome_note) == ("cancelled", wording("was-approved-in-the-meantime", "1.2"))
     releases.promote(approved, place["production"], by=zoe)
     assert schedules.release_due(at=due_at) == 0
     promoted.refresh_from_db()
-    assert (promoted.state, promoted.outcome_note) == ("refused", wording("1-2-is-served-there-since"))
+    assert (promoted.state, promoted.outcome_note) == ("refused", wording("is-served-there-since-which-is", "1.2"))
     assert served(place["production"]) == "1.2"
 
 

@@ -184,7 +184,7 @@ def test_an_address_inside_is_never_connected_to(
 ) -> None:
     settings.WEBHOOK_NETWORKS = []
     assert deliveries.deliver() == 0
-    assert DeliveryAttempt.objects.get().error == wording("not-connected-127-0-0-1")
+    assert DeliveryAttempt.objects.get().error == wording("not-connected-is-at-which-is", "127.0.0.1", "127.0.0.1")
     assert receiver.got == []
 
 

@@ -33,7 +33,7 @@ def test_those_asked_hear_of_a_new_review_on_the_page_and_by_mail(review: Review
     assert told("review.opened") == ["cora", "ivy", "paul"]  # zoe was added later
     notice = Notice.objects.filter(person__username="cora").get()
     assert (notice.title, notice.url) == (
-        wording("to-sign-orders-to-payments-0"),
+        wording("to-sign-orders-to-payments", "0.1"),
         "/integrations/orders-to-payments/review/",
     )
     mail = OutboxMessage.objects.filter(kind="mail").values_list("payload__to", flat=True)

@@ -258,7 +258,7 @@ def test_a_signature_is_bound_to_the_text_that_was_seen(review: Review, ann: Per
     second = submitting.submit(draft, by=ann, if_match=draft.etag, change_note="Better")
     with pytest.raises(Stale) as refusal:
         reviews.sign(second, role="consumer_lead", by=cora, password="cora", seen_hash=review.content_hash)
-    assert refusal.value.message == wording("since-the-page-you-signed")
+    assert refusal.value.message == wording("changed-since-the-page-you", "0.1")
     with pytest.raises(Stale, match=wording.pattern("does-not-show-the-text")):
         reviews.sign(second, role="consumer_lead", by=cora, password="cora", seen_hash="made up")
     with pytest.raises(Conflict, match=wording.pattern("withdrawn-by-ann-archer")):

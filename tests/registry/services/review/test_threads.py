@@ -29,7 +29,7 @@ def test_the_last_signature_waits_for_open_threads(
 ) -> None:
     thread = opened(review, cora)
     sign(review, "author", "consumer_lead", "provider_lead", "platform")
-    with pytest.raises(Conflict, match=wording.pattern("1-thread-is-still-open")):
+    with pytest.raises(Conflict, match=wording.pattern("thread-is-still-unresolved", 1)):
         sign(review, "approver")
     assert SignOff.objects.filter(role="approver").count() == 0
     threads.resolve(thread, by=cora)
@@ -107,7 +107,7 @@ def test_a_proposal_may_clear_a_field_and_may_be_declined(review: Review, ann: P
     ("path", "proposal", "problem"),
     [
         (RETRIES, "three", wording("is-not-a-whole-number")),
-        (RETRIES, 99, wording("is-more-than-10")),
+        (RETRIES, 99, wording("is-more-than", 10)),
         (RETRIES, 2, wording("is-what-the-field-says-already")),
         ("", 2, "needs a field"),
     ],

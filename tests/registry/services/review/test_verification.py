@@ -107,12 +107,12 @@ def test_a_signature_taken_away_is_missed(signed: Review, without_triggers: Brea
 
 def test_the_command_says_who_signed_with_what_meaning(signed: Review) -> None:
     told = said(signed.content_hash)
-    assert wording("orders-to-payments-1-0-round") in told
+    assert wording("orders-to-payments-round", "1.0", 1) in told
     assert "Approver: Zoe Zimmer" in told
     assert wording("its-settings-may-be-served-to") in told
     assert "Release 1 in production, in force" in told
     assert told.endswith(wording("unchanged-since-it-was-signed"))
-    assert said("--all") == wording("1-versions-all-unchanged-since")
+    assert said("--all") == wording("versions-all-unchanged-since", 1)
 
 
 @pytest.mark.parametrize(("asked", "problem"), [("xyz", "64 hex digits"), ("0" * 64, "Nothing found for")])
