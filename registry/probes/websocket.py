@@ -1,9 +1,14 @@
-"""Opens a WebSocket and pings it. A frame that arrives before the pong must be one of the contract."""
+"""Opens a WebSocket and pings it. A frame that arrives before the pong must be one of the contract.
 
+It uses the library's asynchronous client. The other one reads and writes a TLS socket in two threads, and its handshake
+sometimes hangs.
+"""
+
+import asyncio
 import socket
 
+from websockets.asyncio.client import ClientConnection, connect
 from websockets.exceptions import InvalidStatus
-from websockets.sync.client import ClientConnection, connect
 
 from registry.monitoring.synthetic_requests import SyntheticRequest
 from registry.outgoing_http import Failed
@@ -11,20 +16,15 @@ from registry.probes.access import Access
 from registry.probes.http import difference
 
 
+class WithoutRedirects(connect):
+    def process_redirect(self, exc: Exception) -> Exception:
+        return exc
+
+
 def probe(request: SyntheticRequest, access: Access) -> None:
     with socket.create_connection(access.address(request.url), request.limit_s) as line:
-        line.settimeout(None)
         try:
-            with connect(
-                f"ws{request.url.removeprefix('http')}",
-                sock=line,
-                ssl=access.tls() if request.url.startswith("https") else None,
-                additional_headers=access.headers(request),
-                user_agent_header="integration-registry",
-                open_timeout=request.limit_s,
-                close_timeout=request.limit_s / 10,
-            ) as connection:
-                frame = _first_frame(connection, request.limit_s)
+            frame = asyncio.run(_received(line, request, access))
         except InvalidStatus as refusal:
             raise Failed(f"Responded {refusal.response.status_code}, expected 101.") from None
     problems = [difference(schema, frame) for schema in request.frame_schemas] if frame is not None else []
@@ -32,14 +32,29 @@ def probe(request: SyntheticRequest, access: Access) -> None:
         raise Failed(problems[0])
 
 
-def _first_frame(connection: ClientConnection, limit_s: float) -> str | bytes | None:
+async def _received(line: socket.socket, request: SyntheticRequest, access: Access) -> str | bytes | None:
+    async with WithoutRedirects(
+        f"ws{request.url.removeprefix('http')}",
+        sock=line,
+        ssl=access.tls() if request.url.startswith("https") else None,
+        additional_headers=access.headers(request),
+        user_agent_header="integration-registry",
+        open_timeout=request.limit_s,
+        close_timeout=request.limit_s / 10,
+    ) as connection:
+        return await asyncio.wait_for(_first_frame(connection), request.limit_s)
+
+
+async def _first_frame(connection: ClientConnection) -> str | bytes | None:
     """Wait for a frame or the pong. A busy provider's pong may be behind more frames than the library buffers."""
-    pong = connection.ping()
-    for _ in range(100):
-        has_answered = pong.wait(limit_s / 100)
-        try:
-            return connection.recv(timeout=0)
-        except TimeoutError:
-            if has_answered:
-                return None
-    raise TimeoutError
+    pong = asyncio.ensure_future(await connection.ping())
+    frame = asyncio.create_task(connection.recv())
+    await asyncio.wait((frame, pong), return_when=asyncio.FIRST_COMPLETED)
+    if not frame.done():
+        frame.cancel()
+        await pong
+        return None
+    # A provider that closes after its pong has passed.
+    if frame.exception() and pong.done() and not pong.exception():
+        return None
+    return frame.result()
