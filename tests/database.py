@@ -94,6 +94,11 @@ def filled(cursor: CursorWrapper, among: list[str]) -> list[str]:
     return [name for (name,) in cursor.fetchall()]
 
 
+def has_rows(*among: str) -> bool:
+    with connection.cursor() as cursor:
+        return bool(filled(cursor, list(among)))
+
+
 def copied_rows() -> Rows:
     """Return all rows of the database."""
     with as_owner() as cursor:

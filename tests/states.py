@@ -18,7 +18,7 @@ from django.conf import settings
 from django.core.management import call_command
 from redis import Redis
 
-from registry.models import Event, Integration, Person, Review, Revision
+from registry.models import Integration, Person, Review, Revision
 from registry.services.authoring import integrations
 from registry.services.review import submitting
 from tests import database, landscape
@@ -166,7 +166,7 @@ def restore(
     """Return the same as `build` and `extend`, from stored rows that are at most `within_s` old. Does nothing if the
     database already has data.
     """
-    if Event.objects.exists() or Person.objects.exists():
+    if database.has_rows("registry_person", "registry_event"):
         return {}
     forget_caches()
     steps, now = (farthest, json.dumps(document, sort_keys=True)), time.monotonic()

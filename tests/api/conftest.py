@@ -61,7 +61,7 @@ def release(approved: Integration) -> Release:
     return Release.objects.get(integration=approved, environment__slug="production")
 
 
-@pytest.fixture
+@shared_fixture
 def foreign(catalog: Catalog, ada: Person) -> str:
     """The token of a system that isn't a party of any integration."""
     system = catalogs.save_system(slug="newsletter", name="Newsletter", by=ada)

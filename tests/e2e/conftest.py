@@ -103,16 +103,14 @@ def demo(transactional_db: None) -> None:
 
 @pytest.fixture
 def visit(browser: Browser, demo: None, live_server: LiveServer) -> Iterator[Callable[..., Page]]:
-    """`visit("ann")` returns a page in a new browser context in which ann is signed in."""
+    """`visit("ann")` returns an empty page in a new browser context in which ann is signed in."""
     windows: list[watched] = []
 
     def signed_in(name: str, **options: Any) -> Page:
         window = watched(browser, base_url=live_server.url, **options)
         windows.append(window)
         give_session(window.context, name, live_server.url)
-        page = window.context.new_page()
-        page.goto("/")
-        return page
+        return window.context.new_page()
 
     yield signed_in
     for window in windows:
@@ -204,14 +202,17 @@ def flaws_of(
         wrong = {}
         for width, size in (("wide", WIDE), ("narrow", NARROW)):
             page.set_viewport_size(size)  # type: ignore[arg-type]
+            page.emulate_media(color_scheme="light")
             # Reload the page if `prepare` changed it, because the changes may not fit the other width.
             if width == "wide" or prepare:
                 answer = page.goto(path)
                 assert answer is not None
                 assert answer.status == status, f"{path} answered {answer.status}"
+            else:
+                # The page's scripts only hear of the new width with the next frame.
+                page.evaluate("new Promise(requestAnimationFrame)")
             if prepare:
                 prepare(page)
-            page.emulate_media(color_scheme="light")
             picture(page, f"{name}-{width}-light")
             wrong[f"{name}, {width}"] = flaws(page)
             page.emulate_media(color_scheme="dark")

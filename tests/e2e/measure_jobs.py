@@ -91,6 +91,7 @@ def redrive(hands):
 )
 def test_a_job(visit, flaws, picture, job, user, device):
     page = visit(user, has_touch=device == "phone")
+    page.goto("/")
     if device == "phone":
         page.set_viewport_size(NARROW)
 

@@ -57,6 +57,7 @@ def fetch(url: str, token: str, **headers: str) -> tuple[int, dict[str, str], by
 
 def write(page: Page, picture: Callable[[Page, str], None]) -> None:
     """Ann copies an integration and changes the number of retries."""
+    page.goto("/")
     page.get_by_role("link", name="New integration").click()
     page.get_by_label("Name").fill("Orders to gift cards")
     page.get_by_label("Integration to copy").select_option(label="Orders to payments")

@@ -61,6 +61,7 @@ def test_the_palette_opens_pages_and_presses_what_the_page_offers(visit):
 
 def test_a_chart_is_read_by_keys_and_the_palette_does_not_wait_for_the_server(visit):
     page = visit("ops")
+    page.goto("/")
     press(page, "j", "Enter")
     page.get_by_role("link", name=re.compile("UnknownTenantException")).first.click()
     page.wait_for_url(re.compile("/causes/"))

@@ -1,6 +1,7 @@
 """Forms keep every value of a design record, and all input, even if it is invalid."""
 
 import time
+from functools import cache
 from typing import Any
 
 import pytest
@@ -57,6 +58,7 @@ def part(spec: fields.Spec) -> st.SearchStrategy[dict[str, Any]]:
     return st.fixed_dictionaries({}, optional=each)
 
 
+@cache
 def sections(section: str) -> st.SearchStrategy[Any]:
     """Generate the part, or tuple of parts, of a section."""
     spec = fields.section_spec(section)

@@ -22,8 +22,9 @@ from registry.models import (
     RedriveAttempt,
     RedriveJob,
 )
-from tests import landscape, letters
+from tests import letters
 from tests.console.browsing import form, text
+from tests.on_call import oncall as oncall
 from tests.registry.dead_letters.redrives import redriving
 from tests.states import shared_fixture
 from tests.wording import wording
@@ -37,12 +38,6 @@ Count = Callable[..., Any]
 @pytest.fixture
 def design_document() -> dict[str, Any]:
     return redriving.document(TOPIC)
-
-
-@shared_fixture
-def oncall(ops: Person) -> Person:
-    ops.groups.add(landscape.group_of("on-call"))
-    return ops
 
 
 @shared_fixture

@@ -24,11 +24,6 @@ LIVE = f"/integrations/{SLUG}/live/"
 
 
 @pytest.fixture
-def oncall(db: None) -> Person:
-    return landscape.person("otto", "Otto Oncall", group="on-call")
-
-
-@pytest.fixture
 def browse(client: Client) -> Any:
     def browsing(person: Person) -> Client:
         client.force_login(person)

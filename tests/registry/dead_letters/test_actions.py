@@ -13,6 +13,7 @@ from registry.errors import Conflict, Invalid, NotAllowed
 from registry.models import DeadLetter, DeadLetterSource, Environment, Event, Integration, Payload, Person
 from tests import landscape
 from tests import letters as made
+from tests.on_call import oncall as oncall
 from tests.states import shared_fixture
 from tests.wording import wording
 
@@ -23,12 +24,6 @@ State = DeadLetter.State
 def _books_balance(db: None) -> Iterator[None]:
     yield
     assert ledger.imbalance() == 0
-
-
-@shared_fixture
-def oncall(ops: Person) -> Person:
-    ops.groups.add(landscape.group_of("on-call"))
-    return ops
 
 
 @shared_fixture

@@ -11,6 +11,7 @@ from registry.errors import Conflict, Invalid, NotAllowed
 from registry.models import DeadLetter, DeadLetterSource, Environment, Event, Integration, Payload, Person
 from tests import landscape
 from tests import letters as made
+from tests.on_call import oncall as oncall
 from tests.states import shared_fixture
 from tests.wording import wording
 
@@ -26,12 +27,6 @@ def _books_balance(db: None) -> Iterator[None]:
 @shared_fixture
 def source(approved: Integration, oncall: Person) -> DeadLetterSource:
     return made.source(approved, made.broker(Environment.objects.get(slug="production")), by=oncall)
-
-
-@shared_fixture
-def oncall(ops: Person) -> Person:
-    ops.groups.add(landscape.group_of("on-call"))
-    return ops
 
 
 @pytest.fixture

@@ -16,7 +16,9 @@ from typing import Any
 import pytest
 import uvicorn
 from django.conf import settings
+from redis import Redis
 
+from registry.live.hints import CHANNEL
 from registry.models import Token
 from server.front.__main__ import configured
 from server.front.protocol import SettingsProtocol
@@ -113,6 +115,9 @@ class Front:
         self.server.should_exit = True
         self.thread.join(10)
         self.desk.feed.join(10)
+        with Redis.from_url(settings.REDIS_URL) as valkey:
+            # The thread only notices that it should end when a hint arrives, or after a second.
+            valkey.publish(CHANNEL, "{}")
         self.desk.hints.join(10)
         self.listener.close()
 

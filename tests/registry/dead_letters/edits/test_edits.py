@@ -10,8 +10,8 @@ from registry.dead_letters import actions, edits, ledger, payloads
 from registry.dead_letters.masking import HIDDEN
 from registry.errors import Conflict, Invalid, NotAllowed
 from registry.models import DeadLetter, DeadLetterSource, Environment, Event, Integration, PayloadEdit, Person
-from tests import landscape
 from tests import letters as made
+from tests.on_call import oncall as oncall
 from tests.states import shared_fixture
 from tests.wording import wording
 
@@ -24,12 +24,6 @@ SHOWN = [("traceparent", "00-1"), ("tenant", "blue"), ("ce_id", "evt-1"), ("x-de
 def _books_balance(db: None) -> Iterator[None]:
     yield
     assert ledger.imbalance() == 0
-
-
-@shared_fixture
-def oncall(ops: Person) -> Person:
-    ops.groups.add(landscape.group_of("on-call"))
-    return ops
 
 
 @shared_fixture

@@ -7,7 +7,7 @@ import pytest
 
 from registry.dead_letters import ledger
 from registry.models import DeadLetter, DeadLetterSource, Integration, Person, RedriveJob
-from tests import landscape
+from tests.on_call import oncall as oncall
 from tests.registry.dead_letters.redrives import redriving
 from tests.registry.dead_letters.redrives.redriving import Stream
 
@@ -29,12 +29,6 @@ def stream() -> Iterator[Stream]:
 @pytest.fixture
 def design_document(stream: Stream) -> dict[str, Any]:
     return redriving.document(stream.name)
-
-
-@pytest.fixture
-def oncall(ops: Person) -> Person:
-    ops.groups.add(landscape.group_of("on-call"))
-    return ops
 
 
 @pytest.fixture

@@ -1,0 +1,11 @@
+"""A fixture for the tests of dead letters, in which ops is on call."""
+
+from registry.models import Person
+from tests import landscape
+from tests.states import shared_fixture
+
+
+@shared_fixture
+def oncall(ops: Person) -> Person:
+    ops.groups.add(landscape.group_of("on-call"))
+    return ops
