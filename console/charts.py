@@ -8,8 +8,8 @@ from django.utils.html import format_html, format_html_join
 from django.utils.safestring import SafeString, mark_safe
 from django.utils.timesince import timesince
 
-from console.numbers import counted
 from registry.dead_letters.trends import DAY, LEVEL_HOURS, Level, Trend
+from registry.quantities.plurals import counted
 from registry.services.live.board import Traffic
 
 STEP, BAR, HEIGHT = 4, 3, 40

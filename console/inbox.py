@@ -11,7 +11,6 @@ from django.shortcuts import render
 from django.urls import reverse
 from django.utils import timezone
 
-from console.numbers import counted
 from console.people import signed_in
 from console.review import discussion
 from console.templatetags.editing import plain
@@ -20,6 +19,7 @@ from registry.dead_letters import undecided
 from registry.models import Comment, Integration, Override, Person, RedriveJob, Review, Thread, Visit
 from registry.models import inbox as queries
 from registry.models.people import display_name
+from registry.quantities.plurals import counted
 
 MAX_SHOWN = 20
 MAX_RECENT = 5

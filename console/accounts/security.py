@@ -14,9 +14,9 @@ from django.views.decorators.http import require_POST
 from console.accounts import form_pages, session, single_sign_on, user_agents
 from console.accounts.form_pages import Given
 from console.accounts.sign_in_forms import AppForm, ChangePasswordForm, ConfirmForm, NewPasskeyForm
-from console.numbers import counted
 from console.people import signed_in
 from registry.models import AuthenticatorApp, Passkey, RecoveryCode, SignIn
+from registry.quantities.plurals import counted
 from registry.services.accounts import passkeys, passwords, second_factors, sessions
 
 SECRET, CHALLENGE = "new_authenticator_app", "new_passkey"

@@ -12,10 +12,10 @@ from django.views.decorators.http import require_http_methods
 from console.authoring import presence, progress, saving, yaml_marks
 from console.authoring.autosave import YAML
 from console.authoring.editor import INCOMPLETE, SETTLED, choice, clash_page, desk, no_draft
-from console.numbers import counted
 from console.people import signed_in
 from registry.errors import Conflict, DomainError
 from registry.models import Integration, Revision
+from registry.quantities.plurals import counted
 from registry.record import DesignRecord, documents
 from registry.record.findings import Finding
 from registry.services.authoring import revisions

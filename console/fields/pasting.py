@@ -6,8 +6,8 @@ import re
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 
-from console.numbers import counted
 from registry.importers.phrases import meant
+from registry.quantities.plurals import counted
 from registry.record.base import MAX_LIST_LENGTH
 
 from .acts import Acted, blank, find_items

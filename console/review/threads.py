@@ -11,12 +11,13 @@ from django.urls import reverse
 from django.views.decorators.http import require_POST
 
 from console import subject
-from console.numbers import counted, number
+from console.numbers import number
 from console.people import signed_in
 from console.review import discussion
 from console.review.review import refused_page
 from registry.errors import DomainError
 from registry.models import Comment, Thread
+from registry.quantities.plurals import counted
 from registry.services.review import pending, threads, viewed
 
 

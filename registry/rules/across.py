@@ -9,6 +9,8 @@ from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass
 from typing import Any, Self
 
+from registry.quantities.plurals import counted
+
 from ..record import DesignRecord
 from ..record.base import Part, in_words
 from ..record.contracts import Contract
@@ -21,7 +23,7 @@ from .base import RULES, Rule, add, help_of, in_order
 from .chains import Chain, Limit, Network, Worst
 from .completeness import CRITICALITIES
 from .facts import EVERYWHERE, Call, Event, Fact, Facts, Topic, other
-from .retry import counted, listing
+from .retry import listing
 
 MAX_CALLS = 10
 """Calls that one may become before it is worth a word: two places that retry twice make nine."""

@@ -3,6 +3,8 @@
 import itertools
 from decimal import Decimal
 
+from registry.quantities.plurals import counted
+
 from ..record import labels
 from ..record.contracts import HTTP, Contract
 from ..record.findings import Severity
@@ -14,11 +16,6 @@ ASK_FOR_RETRY = ("retry_with_backoff", "back_off_retry_after")
 UNSAFE_METHODS = ("POST", "PATCH")
 MANY_RETRIES = 5
 RETRYABLE_CLIENT_ERRORS = (401, 408, 425, 429)
-
-
-def counted(number: int, one: str, many: str) -> str:
-    """`1 retry`, `2 retries`."""
-    return f"{number:,} {one if number == 1 else many}"
 
 
 def _retried(retry: Retry) -> str:

@@ -10,6 +10,7 @@ from registry.dead_letters.redrives import jobs
 from registry.dead_letters.redrives.leases import Lease, hold
 from registry.dead_letters.redrives.plan import grace
 from registry.models import DeadLetter, DeadLetterSource, RedriveItem, RedriveJob
+from registry.quantities.plurals import counted
 from registry.services.text import fitted
 
 BATCH = 50
@@ -92,9 +93,8 @@ def go_on(lease: Lease) -> int:
     elif job.wave < len(WAVES) and not (left_of_wave(job) or counts.get(Item.SENDING) or counts.get(Item.UNCERTAIN)):
         _begin_wave(job)
     elif counts.get(Item.UNCERTAIN):
-        _note(
-            job, f"Needs a decision: for {counts[Item.UNCERTAIN]:,} messages it is unknown whether they were delivered."
-        )
+        uncertain = counted(counts[Item.UNCERTAIN], "message was", "messages were")
+        _note(job, f"Needs a decision: it is unknown whether {uncertain} delivered.")
     elif counts.get(Item.WAITING):
         _note(job, "Waiting for older messages with the same keys.")
     return 0

@@ -11,6 +11,7 @@ from django.utils import timezone
 from registry.dead_letters.redrives import recovery
 from registry.errors import DomainError
 from registry.models import Person
+from registry.quantities.plurals import counted
 from registry.services.live import releases
 
 
@@ -30,9 +31,9 @@ class Command(BaseCommand):
                 letters, redrives = recovery.restored(by=by)
         except DomainError as refused:
             raise CommandError(str(refused)) from None
-        self.stdout.write(f"{len(made):,} releases made again; services and the front take them from here.")
+        self.stdout.write(f"{counted(len(made), 'release')} made again; services and the front take them from here.")
         if redrives:
             self.stdout.write(
-                f"{redrives:,} redrives are paused, and of {letters:,} messages no one knows whether they were sent"
-                " since the backup; people on call decide."
+                f"{counted(redrives, 'redrive is', 'redrives are')} paused, and no one knows whether"
+                f" {counted(letters, 'message was', 'messages were')} sent since the backup; people on call decide."
             )

@@ -89,7 +89,7 @@ def test_reindexing_brings_everything_back(approved: Integration, catalog: lands
     told = io.StringIO()
     call_command("reindex", stdout=told)
     assert content() == before
-    assert told.getvalue().startswith(f"1 integrations: {len(before)} entries, ")
+    assert told.getvalue().startswith(f"1 integration: {len(before)} entries, ")
     SearchEntry.objects.all().delete()
     call_command("reindex", "orders-to-payments", stdout=told)
     assert content() == {each for each in before if each[0] is not None}

@@ -113,7 +113,7 @@ def test_the_command_says_so(told: Integration, without_triggers: Callable[[str]
     call_command("verify_trail", stdout=out)
     assert out.getvalue().endswith(wording("in-chains-read-every-hash-is", 2))
     without_triggers(f"UPDATE registry_event SET kind = 'forged' WHERE {SECOND}")
-    with pytest.raises(CommandError, match="1 faults found"):
+    with pytest.raises(CommandError, match="1 fault found"):
         call_command("verify_trail", stderr=err)
     assert err.getvalue() == wording("orders-to-payments-was-changed", 2)
 
