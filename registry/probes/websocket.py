@@ -49,9 +49,11 @@ async def _first_frame(connection: ClientConnection) -> str | bytes | None:
     """Wait for a frame or the pong. A busy provider's pong may be behind more frames than the library buffers."""
     pong = asyncio.ensure_future(await connection.ping())
     frame = asyncio.create_task(connection.recv())
-    await asyncio.wait((frame, pong), return_when=asyncio.FIRST_COMPLETED)
-    if not frame.done():
+    try:
+        done, _ = await asyncio.wait((frame, pong), return_when=asyncio.FIRST_COMPLETED)
+    finally:
         frame.cancel()
+    if frame not in done:
         await pong
         return None
     # A provider that closes after its pong has passed.

@@ -20,6 +20,7 @@ from registry.record import DesignRecord
 from server.processes import free_port
 from tests.registry.dead_letters.brokers import servers
 from tests.registry.dialects.certificates import Authority
+from tests.wording import wording
 
 Check = Callable[..., str]
 LOOPBACK = (ip_network("127.0.0.0/8"),)
@@ -117,6 +118,10 @@ def test_websocket(check: Check, authority: Authority) -> None:
     async def greet(connection: Any) -> None:
         if connection.request.path == "/greeting":
             await connection.send('{"state": "private"}')
+        if connection.request.path == "/closing":
+            return
+        if connection.request.path == "/silent":
+            connection.protocol.receive_data = lambda data: None
         await connection.wait_closed()
 
     def checks(url: str) -> None:
@@ -126,6 +131,8 @@ def test_websocket(check: Check, authority: Authority) -> None:
         assert check("websocket", url, "/greeting", "abc", frames=[number, anything]) == ""
         problem = check("websocket", url, "/greeting", "abc", frames=[number])
         assert "$.state" in problem and "private" not in problem
+        assert "ConnectionClosed" in check("websocket", url, "/closing", "abc")
+        assert check("websocket", url, "/silent", "abc", read_ms=300) == wording("no-response-within-ms", 300)
         assert "401" in check("websocket", url) and "401" in check("rest", url, "/")
         assert check("websocket", url, "/moved", "abc") and "/elsewhere" not in paths
         problem = check("rest", url, "/", "private\nlines")
