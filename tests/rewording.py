@@ -6,6 +6,7 @@ import ast
 import json
 import os
 import re
+from dataclasses import fields, is_dataclass
 from difflib import SequenceMatcher
 
 import pytest
@@ -48,11 +49,17 @@ def reworded(item, error):
     """Return the new wording of each text that the test expected and didn't find."""
     seen = [*strings(compared), *said_by(error), *shown_by(item)]
     given = set(strings(getattr(item, "callspec", None) and item.callspec.params))
+    return new_wordings({text: wording.uses[text] for text in wording.asked | (given & wording.uses.keys())}, seen)
+
+
+def new_wordings(expected, seen):
+    """Return the new wordings by key. `seen` has both sides of a comparison, so an unchanged text is in it twice."""
+    others = [each for each in seen if each not in expected]
     found = {}
-    for text in wording.asked | (given & wording.uses.keys()):
-        use = wording.uses[text]
-        now = None if any(text in each for each in seen if each != text) else closest(text, seen)
-        if now and (new := template(now, use.numbers, use.values)):
+    for text, use in expected.items():
+        if seen.count(text) > 1 or any(text in each for each in others):
+            continue
+        if (now := closest(text, others)) and (new := template(now, use.numbers, use.values)):
             found[use.key] = new
     return found
 
@@ -67,6 +74,8 @@ def strings(value, depth=4):
     elif isinstance(value, (list, tuple, set, frozenset)):
         for each in value:
             yield from strings(each, depth)
+    elif depth and is_dataclass(value) and not isinstance(value, type):
+        yield from strings([getattr(value, each.name, None) for each in fields(value)], depth - 1)
     elif depth and hasattr(value, "__dict__") and type(value).__module__.startswith("tests."):
         yield from strings(vars(value), depth - 1)
 

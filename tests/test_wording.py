@@ -4,8 +4,9 @@ import ast
 import re
 from pathlib import Path
 
-from tests.rewording import NUMBER, closest, template, without_numbers
-from tests.wording import wording
+from registry.record.findings import Problem
+from tests.rewording import NUMBER, closest, new_wordings, strings, template, without_numbers
+from tests.wording import Use, wording
 
 HERE = Path(__file__).parent
 SOURCES = {path: path.read_text(encoding="utf-8") for path in HERE.rglob("*.py")}
@@ -39,6 +40,13 @@ def test_a_reworded_sentence_is_found_in_what_a_page_says_now():
     assert closest("Not saved: 2 problems to correct first.", [page]) == "Not saved: 2 problems to fix first."
     assert closest("Signed by five people.", [page]) is None
     assert closest("is not a whole number", ["max_retries isn't a whole number", "x"]) == "isn't a whole number"
+
+
+def test_of_the_texts_of_a_compared_object_only_the_changed_one_is_reworded():
+    old, new, fix = "Allows 2 calls, but no delay.", "Allows 2 calls, but has no delay.", "Add a delay. Or allow none."
+    expected = {old: Use("message", (2,), {}), fix: Use("fix", (), {})}
+    seen = list(strings([[Problem("a", new, fix)], [Problem("a", old, fix)]]))
+    assert new_wordings(expected, seen) == {"message": "Allows {} calls, but has no delay."}
 
 
 def test_what_a_test_fills_in_is_a_name_again():
