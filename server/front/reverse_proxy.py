@@ -170,9 +170,7 @@ async def _body(receive: ASGIReceiveCallable) -> AsyncIterator[bytes]:
 
 
 def _away(path: str) -> tuple[bytes, bytes]:
-    if path.startswith("/api/"):
-        return document("not-ready", path, AWAY), MEDIA_TYPE.encode()
-    return f"{AWAY} Try again in a moment.\n".encode(), b"text/plain; charset=utf-8"
+    return _problem(path, "not-ready", AWAY if path.startswith("/api/") else f"{AWAY} Try again in a moment.")
 
 
 def _problem(path: str, name: str, detail: str, *, status: int | None = None) -> tuple[bytes, bytes]:
