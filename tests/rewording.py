@@ -81,10 +81,15 @@ def strings(value, depth=4):
 
 
 def said_by(error):
-    """Yield the messages of an exception and its causes. For a failed `match`, only yields the actual message."""
+    """Yield the messages of an exception and its causes. Failed assertions also quote the expected text, so only the
+    actual message of a failed `match` is yielded.
+    """
     while error:
         _, was_expected, actual = str(error).partition("Actual message: ")
-        yield ast.literal_eval(actual.strip()) if was_expected else str(error)
+        if was_expected:
+            yield ast.literal_eval(actual.strip())
+        elif not isinstance(error, AssertionError):
+            yield str(error)
         error = error.__cause__ or error.__context__
 
 

@@ -5,7 +5,7 @@ import re
 from pathlib import Path
 
 from registry.record.findings import Problem
-from tests.rewording import NUMBER, closest, new_wordings, strings, template, without_numbers
+from tests.rewording import NUMBER, closest, new_wordings, said_by, strings, template, without_numbers
 from tests.wording import Use, wording
 
 HERE = Path(__file__).parent
@@ -47,6 +47,11 @@ def test_of_the_texts_of_a_compared_object_only_the_changed_one_is_reworded():
     expected = {old: Use("message", (2,), {}), fix: Use("fix", (), {})}
     seen = list(strings([[Problem("a", new, fix)], [Problem("a", old, fix)]]))
     assert new_wordings(expected, seen) == {"message": "Allows {} calls, but has no delay."}
+
+
+def test_the_message_of_a_failed_assertion_is_not_taken_for_the_interface():
+    assert list(said_by(AssertionError("assert 'Saved now.' == 'Saved.'"))) == []
+    assert list(said_by(AssertionError("Regex: 'Saved.'\nActual message: 'Saved now.'"))) == ["Saved now."]
 
 
 def test_what_a_test_fills_in_is_a_name_again():
