@@ -72,7 +72,7 @@ def in_utf8(request: HttpRequest, body: bytes) -> bytes:
     """Return the body in UTF-8, converted from the encoding in its Content-Type. Refuse unsupported encodings."""
     named = (request.content_params or {}).get("charset", "utf-8")
     try:
-        codec = codecs.lookup(named).name
+        codec = codecs.lookup(named).name if named.isascii() else ""
     except (LookupError, ValueError):
         codec = ""
     if not ENCODINGS.fullmatch(codec):

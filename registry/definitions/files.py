@@ -170,7 +170,7 @@ def fits(definition: Definition) -> bool:
 def encoding_flaw(name: str) -> str:
     """Return the problem with an unknown encoding, or an empty string for a known one."""
     try:
-        codecs.lookup(name)
+        is_known = name.isascii() and bool(codecs.lookup(name))
     except (LookupError, ValueError):
-        return f"{name[:40]} is not a known encoding"
-    return ""
+        is_known = False
+    return "" if is_known else f"{name[:40]} is not a known encoding"

@@ -155,7 +155,7 @@ def _write(order: str, value: Any, key: int, *, backward: bool) -> str:
 
 def _read(cursor: str, model: type[models.Model], field: str, order: str) -> tuple[bool, tuple[Any, int]]:
     try:
-        if len(cursor) > MAX_CURSOR_LENGTH:
+        if len(cursor) > MAX_CURSOR_LENGTH or "+" in cursor or "/" in cursor:
             raise ValueError
         text = base64.urlsafe_b64decode(cursor.encode("ascii") + b"=" * (-len(cursor) % 4))
         written_for, backward, value, key = json.loads(text)
