@@ -30,6 +30,7 @@ from prometheus_client.multiprocess import MultiProcessCollector
 from prometheus_client.registry import Collector
 
 from api.bearer import presented
+from api.monitoring.breakers import Breakers
 from api.monitoring.traffic import Traffic
 from api.problems import problem, read_only
 from registry import origin
@@ -227,6 +228,7 @@ GAUGES: dict[str, tuple[str, tuple[str, ...], str]] = {
 CONTENTS = CollectorRegistry()
 CONTENTS.register(Contents())
 CONTENTS.register(Traffic())
+CONTENTS.register(Breakers())
 
 
 @read_only

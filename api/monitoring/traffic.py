@@ -6,7 +6,7 @@ from collections.abc import Iterator
 from itertools import accumulate
 
 from django.db import connection
-from prometheus_client.core import CounterMetricFamily, GaugeMetricFamily, HistogramMetricFamily, Metric
+from prometheus_client.core import CounterMetricFamily, HistogramMetricFamily, Metric
 from prometheus_client.registry import Collector
 
 LABELS = ("integration", "environment", "contract")
@@ -33,42 +33,23 @@ _TOTALS = f"""
     JOIN registry_environment environment ON environment.id = said.environment_id
     WHERE {_DESIGNED} ORDER BY 1, 2, 3
 """  # noqa: S608
-_BREAKERS = f"""
-    SELECT integration.slug, environment.slug, said.contract,
-        count(*) FILTER (WHERE said.state IN ('open', 'forced_open'))
-    FROM (
-        SELECT report.integration_id, report.environment_id, breaker.key AS contract, breaker.value ->> 'state' AS state
-        FROM registry_instancereport report, jsonb_each(report.breakers) breaker
-        WHERE report.reported_at >= clock_timestamp() - make_interval(secs => %s)
-    ) said
-    JOIN registry_integration integration ON integration.id = said.integration_id
-    JOIN registry_environment environment ON environment.id = said.environment_id
-    WHERE {_DESIGNED} GROUP BY 1, 2, 3 ORDER BY 1, 2, 3
-"""  # noqa: S608
 
 
 class Traffic(Collector):
-    """Collects the totals and the open circuit breakers."""
+    """Collects the totals and the latencies."""
 
     def collect(self) -> Iterator[Metric]:
         # Models can only be imported after Django has started, but this module is also needed before.
-        from registry.models.instances import LATENCY_BUCKETS_MS, SILENT_AFTER
+        from registry.models.instances import LATENCY_BUCKETS_MS
 
         with connection.cursor() as cursor:
             cursor.execute(_TOTALS)
             totals = cursor.fetchall()
-            cursor.execute(_BREAKERS, [SILENT_AFTER.total_seconds()])
-            breakers = cursor.fetchall()
         for place, (name, text) in enumerate(COUNTERS.values(), start=len(LABELS)):
             counter = CounterMetricFamily(f"registry_integration_{name}", text, labels=LABELS)
             for row in totals:
                 counter.add_metric(row[: len(LABELS)], row[place])
             yield counter
-        text = "Instances that report an open circuit breaker."
-        gauge = GaugeMetricFamily("registry_integration_circuit_open", text, labels=LABELS)
-        for *labels, count in breakers:
-            gauge.add_metric(labels, count)
-        yield gauge
         text = "Duration of calls in milliseconds, from the SDKs that report it."
         histogram = HistogramMetricFamily("registry_integration_latency_ms", text, labels=LABELS)
         for row in totals:
