@@ -2,7 +2,8 @@
 
 `N.sql.xz` is the output of `pg_dump --no-owner --no-privileges` for a small registry, written by the first version with
 format N. It contains an approved design record with a void, a carried-over and a delegated signature, a thread, an
-override, and a dead letter.
+override, and a dead letter. Format 2 also has an API description, an approval rule, a report of an instance, and an
+open review with two of four signatures.
 """
 
 import lzma
@@ -24,17 +25,16 @@ from tests.wording import wording
 
 SIGNED_BY = "8a88e3dd7409f195fd52db2d3cba5d72ca6709bf1d94121bf3748801b40f6f5c"
 """The public key that signed these databases. It is used for nothing else."""
+FORMAT_2_SECRET_KEY = "format-2"
 FORMATS = sorted(Path(__file__).parent.glob("*.sql.xz"))
 PROVE_AND_OPEN = """
 from django.core.management import call_command
 from django.test import Client
 from registry.models import Integration, Person, Release, SignOff
 from registry.services.accounts import access
-assert not access.is_strict()
 call_command("verify", "--all")
 call_command("verify_trail")
-assert SignOff.objects.count() == 7
-assert Release.objects.count() == 4
+print(f"strict: {access.is_strict()}, {SignOff.objects.count()} signatures, {Release.objects.count()} releases")
 integration = Integration.objects.get()
 client = Client()
 client.force_login(Person.objects.get(username="ann"))
@@ -42,6 +42,20 @@ for page in ("", "review/", "history/", "live/", "dead-letters/", "edit/overview
     answer = client.get(f"/integrations/{integration.slug}/{page}")
     assert answer.status_code == 200, (page, answer.status_code)
 print("all pages open")
+"""
+FINISH_REVIEW = """
+from django.core.management import call_command
+from registry.dead_letters import payloads
+from registry.models import DeadLetter, Integration, Person, Review
+from registry.services.review import reviews
+review = Review.objects.open().get()
+for role, username in (("provider_lead", "paul"), ("approver", "zoe")):
+    signer = Person.objects.get(username=username)
+    assert Review.objects.waiting_for(signer).get().role == role
+    reviews.sign(review, role=role, by=signer, password=username, seen_hash=review.content_hash)
+call_command("verify", "--all")
+print("in force:", Integration.objects.get().in_force.version)
+print(payloads.opened(DeadLetter.objects.get()).body.decode())
 """
 
 
@@ -74,6 +88,7 @@ def manage(database_url, *arguments):
         "DATABASE_URL": database_url,
         "REDIS_URL": settings.REDIS_URL,
         "MODE": "test",
+        "SECRET_KEY": FORMAT_2_SECRET_KEY,
         "RETIRED_PUBLIC_KEYS": SIGNED_BY,
     }
     done = subprocess.run(
@@ -88,12 +103,29 @@ def manage(database_url, *arguments):
     return done.stdout
 
 
-@pytest.mark.parametrize("restored", FORMATS, ids=lambda path: f"format {path.name.split('.')[0]}", indirect=True)
-def test_a_database_of_an_older_version_opens_with_all_its_proofs(restored):
-    told = manage(restored, "shell", "--no-imports", "-c", PROVE_AND_OPEN)
-    assert wording("unchanged-since-they-were-signed") in told
-    assert "26 events in 2 chains" in told
-    assert "all pages open" in told
+@pytest.mark.parametrize(
+    ("restored", "events", "contents"),
+    [
+        (FORMATS[0], "26 events in 2 chains", "strict: False, 7 signatures, 4 releases"),
+        (FORMATS[1], "31 events in 2 chains", "strict: True, 9 signatures, 4 releases"),
+    ],
+    ids=["format 1", "format 2"],
+    indirect=["restored"],
+    scope="module",
+)
+def test_a_database_of_an_older_version_opens_with_all_its_proofs(restored, events, contents):
+    output = manage(restored, "shell", "--no-imports", "-c", PROVE_AND_OPEN)
+    assert wording("unchanged-since-they-were-signed") in output
+    assert events in output
+    assert contents in output
+    assert "all pages open" in output
+
+
+@pytest.mark.parametrize("restored", FORMATS[1:], ids=["format 2"], indirect=True)
+def test_open_review_of_an_older_version_can_be_finished_and_its_dead_letter_read(restored):
+    output = manage(restored, "shell", "--no-imports", "-c", FINISH_REVIEW)
+    assert "in force: 1.1" in output
+    assert '{"order": 1, "price": 19.90}' in output
 
 
 def schema(database_url):
@@ -112,4 +144,4 @@ def test_an_older_database_comes_to_have_the_tables_of_a_new_one(restored):
 
 
 def test_every_storage_format_has_a_dump():
-    assert [path.name for path in FORMATS] == ["1.sql.xz"]
+    assert [path.name for path in FORMATS] == ["1.sql.xz", "2.sql.xz"]

@@ -3,7 +3,6 @@ JSON.
 """
 
 import importlib
-import inspect
 import json
 import os
 import pkgutil
@@ -14,11 +13,14 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
+from tests.released import sdk_surface
+
 PROJECT = Path(__file__).parents[2]
 ENVIRONMENT = re.compile(
     r"""\b(?:env|flag|number|words|doors|secret|environ\.get|getenv)\(\s*["']([A-Z][A-Z0-9_]+)["']"""
 )
 METRIC = re.compile(r"""["'](registry_[a-z0-9_]+)["']""")
+DOCUMENTED_METRIC = re.compile(r"`(registry_[a-z0-9_]*[a-z])[`{]")
 OURS = "REGISTRY_TEST_"
 """The prefix of variables that only tests use."""
 MAX_DEPTH = 6
@@ -33,7 +35,10 @@ def surface() -> Surface:
         "commands": commands(),
         "environment": written_in(ENVIRONMENT, ("server", "api", "registry", "console")),
         "metrics": metrics(),
-        "SDK": sdk(),
+        "SDK": sdk_surface.list_python_names(),
+        "SDK commands": sdk_surface.list_python_commands(),
+        "Java SDK": sdk_surface.list_java_names(),
+        "Node.js SDK": sdk_surface.list_node_names(),
         **named(),
     }
     return {kind: sorted({each for each in names if not each.startswith(OURS)}) for kind, names in found.items()}
@@ -112,7 +117,9 @@ def commands() -> Iterator[str]:
 
 
 def metrics() -> Iterator[str]:
-    return written_in(METRIC, ("api/monitoring/metrics.py", "server/front", "registry/live"))
+    """Yield the names in the source and in the reference, which also has those that the code puts together."""
+    yield from written_in(METRIC, ("api/monitoring", "server/front", "registry/live"))
+    yield from written_in(DOCUMENTED_METRIC, ("docs/reference/metrics.md",))
 
 
 def written_in(pattern: re.Pattern[str], places: Iterable[str]) -> Iterator[str]:
@@ -121,29 +128,6 @@ def written_in(pattern: re.Pattern[str], places: Iterable[str]) -> Iterator[str]
         start = PROJECT / place
         for each in [start] if start.is_file() else start.rglob("*.py"):
             yield from pattern.findall(each.read_text())
-
-
-def sdk() -> Iterator[str]:
-    """Yield the public names of the SDK, with the arguments of functions and methods."""
-    package = importlib.import_module("integration_registry")
-    for name in package.__all__:
-        held = getattr(package, name)
-        yield name
-        if inspect.isclass(held):
-            yield from (f"{name}({argument})" for argument in arguments(held))
-            for method, inner in inspect.getmembers(held):
-                if not method.startswith("_"):
-                    yield f"{name}.{method}"
-                    yield from (f"{name}.{method}({argument})" for argument in arguments(inner))
-        else:
-            yield from (f"{name}({argument})" for argument in arguments(held))
-
-
-def arguments(held: Any) -> list[str]:
-    try:
-        return [each for each in inspect.signature(held).parameters if each not in ("self", "args", "kwargs")]
-    except (TypeError, ValueError):
-        return []
 
 
 def named() -> dict[str, Iterable[str]]:
