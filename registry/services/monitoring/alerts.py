@@ -5,6 +5,7 @@ from dataclasses import dataclass
 from datetime import datetime
 
 from django.db import transaction
+from django.db.models import Exists, OuterRef, Subquery
 from django.utils import timezone
 
 from registry import permissions
@@ -64,9 +65,28 @@ def receive(alerts: Sequence[Reported], *, by: Person) -> int:
             unique_fields=("integration", "fingerprint", "started_at"),
             update_fields=("environment", "name", "severity", "summary", "ended_at", "seen_at"),
         )
-    for alert in rows.values():
+        _end_other_starts(list(rows.values()))
+    for alert in Alert.objects.firing().filter(pk__in=[row.pk for row in rows.values()]).order_by("started_at"):
         safeguard.roll_back(alert)
     return len(rows)
+
+
+def _end_other_starts(alerts: Sequence[Alert]) -> None:
+    """End the rows that Alertmanager will never resolve, because it knows the same alert by another start.
+
+    It only remembers one start for a fingerprint: a later one if the alert began again between two notifications, and
+    an earlier one if it merged two.
+    """
+    unresolved = Alert.objects.filter(
+        integration__in={alert.integration_id for alert in alerts},
+        fingerprint__in={alert.fingerprint for alert in alerts},
+        ended_at__isnull=True,
+    )
+    same = Alert.objects.filter(integration=OuterRef("integration"), fingerprint=OuterRef("fingerprint"))
+    later = same.filter(started_at__gt=OuterRef("started_at")).order_by("started_at")
+    unresolved.filter(Exists(later)).update(ended_at=Subquery(later.values("started_at")[:1]))
+    covering = same.filter(pk__in=[alert.pk for alert in alerts], ended_at__gt=OuterRef("started_at"))
+    unresolved.filter(Exists(covering)).update(ended_at=Subquery(covering.values("ended_at")[:1]))
 
 
 def prune(*, at: datetime | None = None) -> int:

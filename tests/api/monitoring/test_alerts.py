@@ -96,3 +96,27 @@ def test_what_is_no_alert_is_refused_with_its_place(
     assert answer.status_code == 422
     assert answer.json()["errors"][0]["pointer"].startswith("alerts")
     assert not Alert.objects.exists()
+
+
+@pytest.mark.parametrize(
+    ("messages", "expected"),
+    [
+        ([(10, None), (6, 1)], [False, False]),
+        ([(10, None), (6, None)], [True, False]),
+        ([(6, None), (10, None)], [True, False]),
+        ([(6, None), (10, 1)], [False, False]),
+        ([(6, None), (10, 8)], [True, False]),
+    ],
+    ids=["resolved with a later start", "started again", "late repeat", "resolved with an earlier start", "late end"],
+)
+def test_only_the_last_start_of_an_alert_can_be_firing(
+    approved: Integration, speak: Speak, oncall: Person, messages: list[tuple[int, int | None]], expected: list[bool]
+) -> None:
+    client, now = speak(oncall), timezone.now()
+    unrelated = alert(fingerprint="other", startsAt=(now - timedelta(minutes=20)).isoformat())
+    for started_minutes_ago, ended_minutes_ago in messages:
+        sent = alert(startsAt=(now - timedelta(minutes=started_minutes_ago)).isoformat())
+        if ended_minutes_ago is not None:
+            sent |= {"status": "resolved", "endsAt": (now - timedelta(minutes=ended_minutes_ago)).isoformat()}
+        client.post(WEBHOOK, message(sent, unrelated), content_type="application/json")
+    assert [item["is_firing"] for item in client.get(LIST).json()["items"]] == [*expected, True]
