@@ -1,32 +1,65 @@
 """The metric of circuit breakers, from the reports of instances. Only contracts of the served design are included, so
 that the number of time series is bounded.
+
+A half-open breaker counts as open, because no call has shown yet that the provider is back. But an instance without
+calls stays half open for ever, so it no longer counts once the calls of others succeed, or when such calls would have
+been deleted.
+
+If an instance with an open breaker falls silent, as all do while the registry is down, there is no value instead of 0
+until it reports again or calls succeed. The rules then keep the last value.
 """
 
 from collections.abc import Iterator
+from datetime import timedelta
+from typing import Any
 
 from django.db import connection
+from django.utils import timezone
 from prometheus_client.core import GaugeMetricFamily, Metric
 from prometheus_client.registry import Collector
 
 LABELS = ("integration", "environment", "contract")
+TRIAL_TIME = timedelta(minutes=5)
+"""How long a half-open breaker counts whatever the calls of other instances show."""
+MISSED_FOR = timedelta(minutes=10)
+"""How long a silent instance with an open breaker leaves the value unknown."""
 _BREAKERS = """
-    SELECT integration.slug, environment.slug, breaker.key,
-        count(*) FILTER (WHERE breaker.value ->> 'state' IN ('open', 'forced_open'))
-    FROM registry_instancereport report
-    CROSS JOIN LATERAL jsonb_each(report.breakers) breaker
-    JOIN registry_integration integration ON integration.id = report.integration_id
-    JOIN registry_environment environment ON environment.id = report.environment_id
-    WHERE report.reported_at >= clock_timestamp() - make_interval(secs => %s)
-        AND integration.state <> 'retired'
-        AND EXISTS (
-            SELECT FROM registry_indexedcontract designed
-            WHERE designed.name = breaker.key AND designed.revision_id = (
-                SELECT release.revision_id FROM registry_release release
-                WHERE release.integration_id = report.integration_id AND release.environment_id = report.environment_id
-                ORDER BY release.number DESC LIMIT 1
+    WITH breaker AS (
+        SELECT report.integration_id, report.environment_id, report.reported_at, entry.key AS contract,
+            entry.value ->> 'state' AS state, (entry.value ->> 'since')::timestamptz AS since,
+            report.reported_at < %(silent_before)s AS is_silent
+        FROM registry_instancereport report, jsonb_each(report.breakers) entry
+        WHERE report.reported_at >= %(forgotten_before)s
+    ), judged AS (
+        SELECT breaker.*, CASE
+            WHEN state NOT IN ('open', 'forced_open', 'half_open') THEN false
+            WHEN state <> 'half_open' AND NOT is_silent THEN true
+            WHEN state = 'half_open' AND since < %(idle_before)s THEN false
+            ELSE NOT EXISTS (
+                SELECT FROM registry_trafficminute traffic
+                WHERE traffic.integration_id = breaker.integration_id
+                    AND traffic.environment_id = breaker.environment_id AND traffic.contract = breaker.contract
+                    AND traffic.minute > CASE WHEN is_silent THEN reported_at ELSE since + %(trial_time)s END
+                    AND traffic.calls > 2 * traffic.failures + traffic.rejected
             )
+        END AS is_open
+        FROM breaker
+    )
+    SELECT integration.slug, environment.slug, judged.contract, count(*) FILTER (WHERE is_open AND NOT is_silent)
+    FROM judged
+    JOIN registry_integration integration ON integration.id = judged.integration_id
+    JOIN registry_environment environment ON environment.id = judged.environment_id
+    WHERE integration.state <> 'retired' AND EXISTS (
+        SELECT FROM registry_indexedcontract designed
+        WHERE designed.name = judged.contract AND designed.revision_id = (
+            SELECT release.revision_id FROM registry_release release
+            WHERE release.integration_id = judged.integration_id AND release.environment_id = judged.environment_id
+            ORDER BY release.number DESC LIMIT 1
         )
-    GROUP BY 1, 2, 3 ORDER BY 1, 2, 3
+    )
+    GROUP BY 1, 2, 3
+    HAVING bool_or(is_open AND NOT is_silent) OR (bool_or(NOT is_silent) AND NOT bool_or(is_open))
+    ORDER BY 1, 2, 3
 """
 
 
@@ -35,12 +68,19 @@ class Breakers(Collector):
 
     def collect(self) -> Iterator[Metric]:
         # Models can only be imported after Django has started, but this module is also needed before.
-        from registry.models.instances import SILENT_AFTER
+        from registry.models.instances import SILENT_AFTER, TRAFFIC_KEPT
 
+        now = timezone.now()
+        times: dict[str, Any] = {
+            "silent_before": now - SILENT_AFTER,
+            "forgotten_before": now - SILENT_AFTER - MISSED_FOR,
+            "idle_before": now - TRAFFIC_KEPT,
+            "trial_time": TRIAL_TIME,
+        }
         with connection.cursor() as cursor:
-            cursor.execute(_BREAKERS, [SILENT_AFTER.total_seconds()])
+            cursor.execute(_BREAKERS, times)
             rows = cursor.fetchall()
-        text = "Instances that report an open circuit breaker."
+        text = "Instances whose circuit breaker opened and has not closed again."
         gauge = GaugeMetricFamily("registry_integration_circuit_open", text, labels=LABELS)
         for *labels, count in rows:
             gauge.add_metric(labels, count)

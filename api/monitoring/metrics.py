@@ -35,6 +35,7 @@ from api.monitoring.traffic import Traffic
 from api.problems import problem, read_only
 from registry import origin
 from registry.services.monitoring import heartbeat
+from registry.services.monitoring.waiting_letters import WAITING
 
 disable_created_metrics()  # type: ignore[no-untyped-call]
 
@@ -95,9 +96,7 @@ PLACE = ("integration", "environment", "place")
 
 
 def _of_sources(amount: str, where: str) -> str:
-    """Return an SQL statement over all active sources of dead letters. Both arguments must be constants of
-    this module.
-    """
+    """Return an SQL statement over all active sources of dead letters. Both arguments must be constants."""
     return f"""SELECT integration.slug, environment.slug, source.place, {amount}
         FROM registry_deadlettersource source
         JOIN registry_integration integration ON integration.id = source.integration_id
@@ -182,6 +181,11 @@ GAUGES: dict[str, tuple[str, tuple[str, ...], str]] = {
         JOIN registry_integration integration ON integration.id = source.integration_id
         JOIN registry_broker broker ON broker.id = source.broker_id
         JOIN registry_environment environment ON environment.id = broker.environment_id GROUP BY 1, 2, 3""",
+    ),
+    "registry_dead_letters_waiting": (
+        "Dead letters that wait for a person, when last counted.",
+        PLACE,
+        _of_sources(WAITING, f"{WAITING} IS NOT NULL"),
     ),
     "registry_dead_letter_depth": (
         "Messages at the broker that were not taken, or are left there, when last counted.",

@@ -1,8 +1,10 @@
 """Files for Prometheus, Alertmanager, Grafana and SLO tools, written from the design records in force."""
 
+from dataclasses import replace
 from functools import partial
 
 from django.http import Http404, HttpResponse
+from drf_spectacular.utils import OpenApiParameter
 from pydantic import BaseModel, ConfigDict
 from rest_framework.request import Request
 
@@ -12,8 +14,16 @@ from api.openapi_decorators import ETAG, IF_NONE_MATCH, described
 from api.problems import Refused
 from registry import monitoring
 from registry.services.monitoring import designs
+from registry.services.text import Reading
 
 MEDIA_TYPES = ("application/yaml", "application/json")
+SHARED_SLACK = OpenApiParameter(
+    "shared_slack",
+    str,
+    enum=["true", "false"],
+    default="true",
+    description="For `alertmanager`: whether Slack routes also send to the webhook in the secret `slack`.",
+)
 
 
 class MonitoringFile(BaseModel):
@@ -26,8 +36,9 @@ described_file = partial(
     described,
     MonitoringFile,
     "not-found",
+    "invalid",
     "not-acceptable",
-    parameters=(IF_NONE_MATCH, ETAG),
+    parameters=(SHARED_SLACK, IF_NONE_MATCH, ETAG),
     media_types=MEDIA_TYPES,
     not_modified=True,
     tags=["monitoring"],
@@ -48,12 +59,15 @@ class Rendered(Endpoint):
         found = designs.fingerprint(slug)
         if slug and not found:
             raise Http404
-        etag = f'"{found or "none"}-{name}"'
+        has_shared_slack = _parse_shared_slack(request)
+        variant = "" if has_shared_slack else "-own-slack"
+        etag = f'"{found or "none"}-{name}{variant}"'
         headers = {"ETag": etag, "Cache-Control": "private, no-cache"}
         if etags.unchanged(request.headers.get("If-None-Match"), etag):
             return HttpResponse(status=304, headers=headers)
         headers["Content-Disposition"] = f'inline; filename="{name}{rendering.ending}"'
-        pieces = (piece.encode() for piece in rendering.write(designs.subjects(slug)))
+        subjects = (replace(subject, has_shared_slack_secret=has_shared_slack) for subject in designs.subjects(slug))
+        pieces = (piece.encode() for piece in rendering.write(subjects))
         return HttpResponse(pieces, content_type=f"{rendering.media_type}; charset=utf-8", headers=headers)
 
 
@@ -79,3 +93,12 @@ class EveryIntegrationRendered(Rendered):
         `rendering` is `prometheus-rules`, `prometheus-rule-tests`, `alertmanager`, `openslo` or `grafana`.
         """
         return self.answer(request, rendering)
+
+
+def _parse_shared_slack(request: Request) -> bool:
+    choice = request.query_params.get(SHARED_SLACK.name, "true")
+    reading = Reading()
+    if choice not in ("true", "false"):
+        reading.refuse(SHARED_SLACK.name, "is not a valid value", "Use true or false.")
+    reading.done()
+    return choice == "true"

@@ -80,7 +80,7 @@ def _metrics(design: Subject, environments: list[Environment]) -> dict[str, Any]
     """Return the record's metrics with their current values in Prometheus, if one is configured."""
     listed: list[Metric] = [each for each in design.record.monitoring.metrics if each.name]
     try:
-        found = prometheus.current_values([each.name or "" for each in listed])
+        found = prometheus.current_values(design.slug, [each.name or "" for each in listed])
     except prometheus.NoAnswer as problem:
         return {"prometheus_problem": str(problem)}
     if found is None:

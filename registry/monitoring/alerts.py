@@ -2,11 +2,12 @@
 
 import re
 from collections.abc import Iterator
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from decimal import Decimal, InvalidOperation
 
 from ..record.base import in_words, seconds
 from ..record.monitoring import Metric
+from .breaker_delays import list_delays
 from .signals import CUSTOM, SIGNALS, SYNTHETIC_CHECK, Signal, errors, signal_of
 from .subject import Subject
 
@@ -24,6 +25,8 @@ BURN_RATES = (
 """How many times faster than allowed the budget is used, in which two windows, and the severity (Site Reliability
 Workbook, chapter 5).
 """
+MAX_BUDGET_DELAY_S = 300
+"""Alerts of the error budget wait as long as that of an open breaker, but no longer than this."""
 
 
 @dataclass(frozen=True, slots=True, eq=False)
@@ -41,6 +44,13 @@ class Alert:
     severity: str
     expression: str
     meaning: str
+    scope: tuple[tuple[str, str], ...] = ()
+    """The labels and values to which it is limited, such as one contract."""
+
+    @property
+    def is_open_breaker(self) -> bool:
+        """Whether it is raised by an open circuit breaker, and not by a closed one."""
+        return _means_open(self.signal, self.condition, self.threshold)
 
     @property
     def title(self) -> str:
@@ -61,6 +71,17 @@ class LeftOut:
 
 def alerts(subject: Subject) -> Iterator[Alert | LeftOut]:
     """Yield the alerts in the order of the record, then those of the service levels."""
+    of_metrics = list(_list_metric_alerts(subject))
+    yield from of_metrics
+    delays = [alert.lasting for alert in of_metrics if isinstance(alert, Alert) and alert.is_open_breaker]
+    if not delays and any(delay.seconds for delay in list_delays(subject.record)):
+        why = "It needs a metric named integration_…_circuit_open with the condition “equals 1”."
+        yield LeftOut("alert of open circuit breakers", why)
+    yield from _burn_rates(subject, min(max(delays, default=0), MAX_BUDGET_DELAY_S))
+    yield _failed_check(subject)
+
+
+def _list_metric_alerts(subject: Subject) -> Iterator[Alert | LeftOut]:
     seen: set[str] = set()
     for metric in subject.record.monitoring.metrics:
         problem = _problem(metric.name or "", seen)
@@ -69,10 +90,32 @@ def alerts(subject: Subject) -> Iterator[Alert | LeftOut]:
             continue
         assert metric.name
         seen.add(metric.name)
-        if metric.condition or metric.threshold:
-            yield _alert(subject, metric, metric.name)
-    yield from _burn_rates(subject)
-    yield _failed_check(subject)
+        if not metric.condition and not metric.threshold:
+            continue
+        alert = _alert(subject, metric, metric.name)
+        if isinstance(alert, Alert) and alert.is_open_breaker:
+            yield from _split_by_delay(subject, alert)
+        else:
+            yield alert
+
+
+def _split_by_delay(subject: Subject, alert: Alert) -> Iterator[Alert]:
+    """Yield the alert of open breakers once for each delay, because a rule has only one."""
+    comparison = f"{SIGNS[alert.condition]} {plain(alert.threshold)}"
+    for delay in list_delays(subject.record, at_least=alert.lasting):
+        meaning = alert.signal.title
+        if delay.labels:
+            meaning += " of " + " in ".join(value for _, value in delay.labels)
+        elif delay.exclusion:
+            meaning += " of another contract"
+        if delay.seconds:
+            meaning += " for " + in_words(f"PT{delay.seconds}S")
+        expression = f"{alert.metric}{subject.select(*delay.matchers)} {comparison}"
+        yield replace(alert, lasting=delay.seconds, expression=expression, meaning=meaning, scope=delay.labels)
+
+
+def _means_open(signal: Signal, condition: str, threshold: Decimal) -> bool:
+    return signal is SIGNALS["circuit_open"] and threshold == {"equals": 1, "above": 0}.get(condition)
 
 
 def recorded(subject: Subject) -> Iterator[tuple[str, str]]:
@@ -116,8 +159,7 @@ def _alert(subject: Subject, metric: Metric, name: str) -> Alert | LeftOut:
     is_histogram = signal is CUSTOM and metric.type == "histogram"
     lasting = seconds(metric.lasting) if metric.lasting else 0
     shown = f"{plain(threshold)} {signal.unit or unit}".strip()
-    is_open = signal is SIGNALS["circuit_open"] and threshold == {"equals": 1, "above": 0}.get(condition)
-    meaning = signal.title if is_open else f"{signal.title or name} {condition} {shown}"
+    meaning = f"{signal.title or name} {condition} {shown}"
     return Alert(
         signal.alert, name, signal, is_histogram, condition, threshold, lasting, metric.severity or "medium",
         f"{_value(subject, name, signal, is_histogram=is_histogram)} {SIGNS[condition]} {plain(threshold)}",
@@ -127,10 +169,15 @@ def _alert(subject: Subject, metric: Metric, name: str) -> Alert | LeftOut:
 
 def _value(subject: Subject, name: str, signal: Signal, *, is_histogram: bool) -> str:
     if is_histogram:
-        return f"histogram_quantile(0.99, sum by (environment, le) (rate({name}_bucket[5m])))"
+        buckets = f"{name}_bucket{subject.service_selector}"
+        return f"histogram_quantile(0.99, sum by (environment, le) (rate({buckets}[5m])))"
     if signal is SIGNALS["requests_total"]:
         return f"60 * rate({name}{subject.selector}[5m])"
-    return name if signal.computed is None else f"{name}{subject.selector}"
+    if signal is SIGNALS["dlq_depth"]:
+        # A service only knows the length of its queue, so the registry's count, which has no job, comes first.
+        computed = name + subject.select('job=""')
+        return f"({computed} or on (environment) {name}{subject.service_selector})"
+    return name + (subject.selector if signal.computed else subject.service_selector)
 
 
 def _why_never(signal: Signal, condition: str, threshold: Decimal) -> str:
@@ -160,7 +207,7 @@ def _failed_check(subject: Subject) -> Alert:
     )  # fmt: skip
 
 
-def _burn_rates(subject: Subject) -> Iterator[Alert | LeftOut]:
+def _burn_rates(subject: Subject, delay: int) -> Iterator[Alert | LeftOut]:
     allowed = budget(subject)
     if not allowed:
         why = "The service levels state neither availability nor error rate." if allowed is None else "It is 0."
@@ -174,8 +221,8 @@ def _burn_rates(subject: Subject) -> Iterator[Alert | LeftOut]:
         both = " and ".join(f"{ratio(window)}{subject.selector} > {plain(limit)}" for window in (long, short))
         meaning = f"error budget used {plain(factor)} times as fast as the service levels allow"
         yield Alert(
-            f"IntegrationErrorBudget{long}", BUDGET, SIGNALS["error_rate"], False, "above", limit, 0, severity, both,
-            meaning if factor != 1 else "error budget used faster than the service levels allow",
+            f"IntegrationErrorBudget{long}", BUDGET, SIGNALS["error_rate"], False, "above", limit, delay, severity,
+            both, meaning if factor != 1 else "error budget used faster than the service levels allow",
         )  # fmt: skip
 
 

@@ -80,7 +80,7 @@ def _panels(subject: Subject, first: int, top: int) -> Iterator[dict[str, Any]]:
         ("Instances with an open circuit breaker", "circuit_open", "short",
          {label: f"max {by} (registry_integration_circuit_open{where})"}),
         ("Dead letters", "dlq_depth", "short",
-         {"{{environment}} {{place}}": f"max by (environment, place) (registry_dead_letter_depth{where})"}),
+         {"{{environment}} {{place}}": f"max by (environment, place) (registry_dead_letters_waiting{where})"}),
     )  # fmt: skip
     for place, (title, signal, unit, queries) in enumerate(shown):
         targets = [

@@ -3,6 +3,7 @@
 from collections.abc import Callable, Iterable, Iterator
 
 from .alerts import BUDGET, Alert, error_ratios, recorded
+from .outages import build_expression
 from .routes import Plan, plan
 from .subject import Subject
 from .writing import comment, template, yaml_text
@@ -37,13 +38,14 @@ def _group(subject: Subject) -> Iterator[str]:
     for alert in made.alerts:
         lasting = {"for": f"{alert.lasting}s"} if alert.lasting else {}
         told = annotations(subject, made, alert, environment="{{ $labels.environment }}", escape=template)
-        rule = {"alert": alert.name, "expr": alert.expression, **lasting}
+        rule = {"alert": alert.name, "expr": build_expression(subject, made, alert), **lasting}
         yield yaml_text([{**rule, "labels": labels(subject, alert), "annotations": told}], "      ")
 
 
 def labels(subject: Subject, alert: Alert) -> dict[str, str]:
     """Return the labels that a rule adds to those of its time series, such as `environment`."""
     added = {"integration": subject.slug, "severity": alert.severity, "team": subject.team, "metric": alert.metric}
+    added |= dict(alert.scope)
     return {name: value for name, value in added.items() if value}
 
 

@@ -1,6 +1,7 @@
 """Tests of the rules for `promtool test rules`: each alert is raised beyond its threshold, and not before.
 
-Each test has two environments, `raised` and `quiet`, and expects the alert only in the first.
+Each test has two environments, `raised` and `quiet`, and expects the alert only in the first. An alert that is limited
+to one environment is tested there.
 """
 
 from collections import Counter
@@ -36,7 +37,8 @@ def rule_tests(subjects: Iterable[Subject]) -> Iterator[str]:
     is_empty = True
     for subject in subjects:
         made = plan(subject)
-        named = Counter(each.name for each in made.alerts if each.signal is not CUSTOM)
+        metrics = {(alert.name, alert.metric) for alert in made.alerts if alert.signal is not CUSTOM}
+        named = Counter(name for name, _ in metrics)
         for alert in made.alerts:
             why = _why_untested(alert, named)
             if why:
@@ -60,12 +62,13 @@ def _test(subject: Subject, made: Plan, alert: Alert) -> dict[str, Any]:
     # Rates are known at the second evaluation.
     minutes = (-(-alert.lasting // (60 * EVERY_MINUTES)) + 2) * EVERY_MINUTES
     raised, quiet = _examples(alert)
+    place = dict(alert.scope).get("environment", "raised")
     series = [
         {"series": f"{name}{{{_selector(found)}}}", "values": values}
-        for environment, value in (("raised", raised), ("quiet", quiet))
+        for environment, value in ((place, raised), ("quiet", quiet))
         for name, found, values in _series(subject, alert, value, environment, minutes)
     ]
-    told = annotations(subject, made, alert, environment="raised")
+    told = annotations(subject, made, alert, environment=place)
     expected = {"exp_labels": _labels_of_series(alert) | labels(subject, alert), "exp_annotations": told}
     checked = {"alertname": alert.name, "eval_time": f"{minutes}m", "exp_alerts": [expected]}
     name = f"{subject.slug}: {alert.meaning}"
@@ -84,7 +87,10 @@ def _examples(alert: Alert) -> tuple[Decimal, Decimal]:
         return (Decimal(1), Decimal(0)) if is_open else (Decimal(0), Decimal(1))
     if alert.condition == "equals":
         return limit, limit + 1
-    most = 1 if alert.metric == BUDGET else signal.most
+    if alert.metric == BUDGET:
+        # Less than twice the limit, so that no faster alert replaces this one.
+        return min(limit * 3 / 2, (limit + 1) / 2), limit / 2
+    most = signal.most
     if signal.is_measured or alert.is_histogram:
         above, below = ((limit + most) / 2 if most else 2 * limit + 1), limit / 2
     else:
@@ -102,7 +108,7 @@ def _series(
 ) -> Iterator[tuple[str, dict[str, str], str]]:
     """Yield the name, labels and values of the time series from which the alert's value is computed."""
     place = {"integration": subject.slug, "environment": environment}
-    contract = place | {"contract": "tested"}
+    contract = place | {"contract": dict(alert.scope).get("contract", "tested")}
     constant = f"{plain(value)}x{minutes}"
     if alert.signal is SIGNALS["error_rate"]:
         failed = value if alert.metric == BUDGET else value / 100
@@ -117,7 +123,7 @@ def _series(
     elif alert.signal in GAUGES:
         yield GAUGES[alert.signal], contract, constant
     elif alert.signal is SIGNALS["dlq_depth"]:
-        yield "registry_dead_letter_depth", place | {"place": "tested"}, constant
+        yield "registry_dead_letters_waiting", place | {"place": "tested"}, constant
     elif alert.is_histogram:
         is_slow = value > alert.threshold
         buckets = {plain(alert.threshold / 2): 0 if is_slow else 100, plain(alert.threshold * 2): 100, "+Inf": 100}

@@ -9,6 +9,8 @@ __all__ = ["CUSTOM", "SIGNALS", "SYNTHETIC_CHECK", "Signal", "signal_of"]
 BY_CONTRACT = "by (integration, environment, contract)"
 SHORTEST_MS, LONGEST_MS = 5, 30_000
 """The limits of the first and the last bucket in which durations are counted."""
+HOLD = "10m"
+"""How long the last value of a gauge counts."""
 
 
 @dataclass(frozen=True, slots=True, eq=False)
@@ -53,9 +55,23 @@ def _latency(selector: str) -> str:
     return f"histogram_quantile(0.99, sum {grouped} (rate(registry_integration_latency_ms_bucket{selector}[5m])))"
 
 
-def _depth(selector: str) -> str:
-    places = f"max by (integration, environment, place) (registry_dead_letter_depth{selector})"
-    return f"sum by (integration, environment) ({places})"
+def _hold(aggregation: str, series: str) -> str:
+    """Aggregate a gauge. While it has no value, as during a restart of the registry, its last one counts."""
+    return f"({aggregation} ({series}) or {aggregation} (last_over_time({series}[{HOLD}])))"
+
+
+def _breakers(selector: str) -> str:
+    return _hold(f"max {BY_CONTRACT}", f"registry_integration_circuit_open{selector}") + " > bool 0"
+
+
+def _dead_letters(selector: str) -> str:
+    places = _hold("max by (integration, environment, place)", f"registry_dead_letters_waiting{selector}")
+    return f"sum by (integration, environment) {places}"
+
+
+def _lag(selector: str) -> str:
+    groups = _hold("max by (integration, environment, topic, consumer_group)", f"registry_consumer_lag{selector}")
+    return f"sum by (integration, environment) {groups}"
 
 
 _ONE = Decimal(1)
@@ -84,16 +100,16 @@ SIGNALS = {
     "circuit_open": Signal(
         "IntegrationCircuitOpen", "open circuit breaker", "", (),
         frozenset({"circuit", "breaker", "breakers"}),
-        lambda selector: f"max {BY_CONTRACT} (registry_integration_circuit_open{selector}) > bool 0",
+        _breakers,
         least=Decimal(0), most=Decimal(1),
     ),
     "dlq_depth": Signal(
         "IntegrationDeadLetters", "dead letters", "", (),
-        frozenset({"dlq", "dead", "deadletter", "deadletters"}), _depth, least=Decimal(0),
+        frozenset({"dlq", "dead", "deadletter", "deadletters"}), _dead_letters, least=Decimal(0),
     ),
     "consumer_lag": Signal(
         "IntegrationConsumerLag", "consumer lag", "", (), frozenset({"lag", "lagging", "backlog"}), least=Decimal(0),
-        also_computed=lambda selector: f"sum by (integration, environment) (registry_consumer_lag{selector})",
+        also_computed=_lag,
     ),
 }  # fmt: skip
 """The metrics of the template, by the end of their names."""
@@ -101,7 +117,7 @@ SYNTHETIC_CHECK = Signal(
     "IntegrationCheckFailed",
     "synthetic check",
     words=frozenset({"synthetic", "check", "checks", "available", "unavailable", "down", "unreachable"}),
-    computed=lambda selector: f"min {BY_CONTRACT} (registry_synthetic_check_up{selector})",
+    computed=lambda selector: _hold(f"min {BY_CONTRACT}", f"registry_synthetic_check_up{selector}"),
     least=Decimal(0),
     most=Decimal(1),
 )

@@ -24,6 +24,8 @@ class Subject:
     environments: tuple[Place, ...]
     url: str
     """The registry's public URL, without a slash at the end."""
+    has_shared_slack_secret: bool = True
+    """Whether Alertmanager may have one Slack webhook for all routes."""
 
     @property
     def team(self) -> str:
@@ -34,7 +36,21 @@ class Subject:
     @property
     def selector(self) -> str:
         """The PromQL selector of the registry's metrics. A slug needs no escaping."""
-        return f'{{integration="{self.slug}"}}'
+        return self.select()
+
+    @property
+    def service_selector(self) -> str:
+        """The selector of metrics that services export. Those without the label belong to whoever lists them."""
+        return f"{{{match_service_metrics(self.slug)}}}"
+
+    def select(self, *matchers: str) -> str:
+        """Return the selector of the registry's metrics with further matchers."""
+        return "{" + ", ".join([f'integration="{self.slug}"', *matchers]) + "}"
 
     def page(self, path: str = "") -> str:
         return f"{self.url}/integrations/{self.slug}/{path}"
+
+
+def match_service_metrics(slug: str) -> str:
+    """Return a PromQL matcher for the time series of this integration and those that name none."""
+    return f'integration=~"{slug.replace(".", "[.]")}|"'

@@ -9,6 +9,7 @@ from django.utils import timezone
 
 from registry.models import Environment, Integration
 from registry.models.instances import SILENT_AFTER
+from registry.services.monitoring.waiting_letters import WAITING
 
 WITHIN = timedelta(hours=1)
 
@@ -24,11 +25,11 @@ class Current:
     """Calls that failed or were rejected."""
     rejected: int | None
     open_breakers: int | None
-    """Instances with an open circuit breaker."""
+    """Instances with an open or half-open circuit breaker."""
     consumer_lag: int | None
     """Messages that consumer groups have not finished, when last counted."""
     dead_letters: int | None
-    """Messages at the brokers when last counted."""
+    """Dead letters that wait for a person, when last counted."""
 
     @property
     def error_percent(self) -> float | None:
@@ -38,7 +39,7 @@ class Current:
         return round(100 * self.failed / (self.calls + self.rejected), 2)
 
 
-_CURRENT = """
+_CURRENT = f"""
     SELECT environment.id, traffic.*, breakers.*, lags.*, letters.*
     FROM registry_environment environment
     CROSS JOIN LATERAL (
@@ -46,7 +47,8 @@ _CURRENT = """
         WHERE integration_id = %(integration)s AND environment_id = environment.id AND minute >= %(since)s
     ) traffic
     CROSS JOIN LATERAL (
-        SELECT count(DISTINCT report.id) FILTER (WHERE breaker.value ->> 'state' IN ('open', 'forced_open')),
+        SELECT count(DISTINCT report.id)
+            FILTER (WHERE breaker.value ->> 'state' IN ('open', 'forced_open', 'half_open')),
             count(breaker.key)
         FROM registry_instancereport report, jsonb_each(report.breakers) breaker
         WHERE report.integration_id = %(integration)s AND report.environment_id = environment.id
@@ -59,12 +61,12 @@ _CURRENT = """
             AND topic.broker = broker.slug AND lag.consumer_group = ANY(topic.consumer_groups)
     ) lags
     CROSS JOIN LATERAL (
-        SELECT sum(source.depth)::bigint FROM registry_deadlettersource source
+        SELECT sum({WAITING})::bigint FROM registry_deadlettersource source
         JOIN registry_broker broker ON broker.id = source.broker_id
         WHERE source.integration_id = %(integration)s AND broker.environment_id = environment.id
         AND source.is_active AND broker.is_active
     ) letters
-"""
+"""  # noqa: S608
 
 
 def by_environment(integration: Integration) -> list[Current]:

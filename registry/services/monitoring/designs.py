@@ -18,8 +18,15 @@ from registry.record import SECTIONS, DesignRecord
 from registry.record.upgrades import upgrade
 
 UNUSED = [name for name in SECTIONS if name not in ("overview", "sla", "parties", "monitoring")]
-"""The sections that no file is written from. They are much larger than the others, and are not read."""
+"""The sections that are not read whole. They are much larger than the others."""
 CHUNK = 500
+_BREAKERS = """coalesce((
+    SELECT jsonb_agg(jsonb_strip_nulls(jsonb_build_object('name', contract -> 'name', 'policy', jsonb_build_object(
+        'circuit_breaker', contract #> '{policy,circuit_breaker}', 'environments', contract #> '{policy,environments}'
+    ))) ORDER BY position)
+    FROM jsonb_array_elements(%(expressions)s -> 'contracts') WITH ORDINALITY AS contracts(contract, position)
+), '[]')"""
+"""The only part of the contracts that is read."""
 _NAMES = ArrayField(TextField())
 
 
@@ -38,10 +45,11 @@ def subjects(slug: str = "") -> Iterator[Subject]:
     places, url = _places(), settings.PUBLIC_URL.rstrip("/")
     unused = Cast(Value(UNUSED, output_field=_NAMES), _NAMES)
     used = Func("in_force__document", unused, template="(%(expressions)s)", arg_joiner=" - ", output_field=JSONField())
-    about = ("slug", "name", "in_force__major", "in_force__minor", "in_force__format", "used")
-    found = _in_force(slug).annotate(used=used).values_list(*about)
-    for slug_, name, major, minor, stored_as, document in found.iterator(chunk_size=CHUNK):
-        record = DesignRecord.model_validate(upgrade(document, stored_as=stored_as))
+    about = ("slug", "name", "in_force__major", "in_force__minor", "in_force__format", "used", "breakers")
+    breakers = Func("in_force__document", template=_BREAKERS, output_field=JSONField())
+    found = _in_force(slug).annotate(used=used, breakers=breakers).values_list(*about)
+    for slug_, name, major, minor, stored_as, document, contracts in found.iterator(chunk_size=CHUNK):
+        record = DesignRecord.model_validate(upgrade(document | {"contracts": contracts}, stored_as=stored_as))
         yield Subject(slug_, name, f"{major}.{minor}", record, places, url)
 
 

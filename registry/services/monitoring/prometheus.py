@@ -14,6 +14,7 @@ from django.core.cache import cache
 from redis.exceptions import RedisError
 
 from registry.monitoring.alerts import NAME
+from registry.monitoring.subject import match_service_metrics
 
 log = logging.getLogger(__name__)
 
@@ -27,8 +28,8 @@ class NoAnswer(Exception):
     """Prometheus did not return values."""
 
 
-def current_values(names: Sequence[str]) -> Values | None:
-    """Return the highest current value of each metric in each environment. None if no Prometheus is configured.
+def current_values(slug: str, names: Sequence[str]) -> Values | None:
+    """Return the highest current value of an integration's metrics in each environment. None without a Prometheus.
 
     Raises NoAnswer.
     """
@@ -37,7 +38,7 @@ def current_values(names: Sequence[str]) -> Values | None:
         return None
     if not wanted:
         return {}
-    query = f'max by (__name__, environment) ({{__name__=~"{"|".join(wanted)}"}})'
+    query = f'max by (__name__, environment) ({{__name__=~"{"|".join(wanted)}", {match_service_metrics(slug)}}})'
     kept = f"prometheus-{hashlib.sha256(query.encode()).hexdigest()}"
     try:
         if (text := cache.get(kept)) is not None:
@@ -60,7 +61,9 @@ def _ask(query: str) -> str:
     body = urlencode({"query": query}).encode()
     try:
         answer = httpcore.request("POST", url, headers=headers, content=body, extensions={"timeout": limits})
-    except (httpcore.NetworkError, httpcore.TimeoutException, httpcore.ProtocolError, ValueError) as problem:
+    except (httpcore.UnsupportedProtocol, TypeError, ValueError):  # httpcore raises TypeError for other than ASCII
+        raise NoAnswer("PROMETHEUS_URL is not an address such as http://prometheus.example.com:9090.") from None
+    except (httpcore.NetworkError, httpcore.TimeoutException, httpcore.ProtocolError) as problem:
         raise NoAnswer(f"Prometheus does not respond ({type(problem).__name__}).") from None
     if answer.status != 200:
         raise NoAnswer(f"Prometheus responded {answer.status}.")

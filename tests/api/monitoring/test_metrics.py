@@ -98,7 +98,7 @@ def test_how_old_the_count_of_dead_letters_is_stands_beside_it(
 
 
 def test_a_scrape_counts_no_letters(approved: Integration, client: Client, django_assert_num_queries: Any) -> None:
-    with django_assert_num_queries(19) as asked:
+    with django_assert_num_queries(20) as asked:
         client.get("/metrics")
     read = " ".join(each["sql"] for each in asked.captured_queries)
     assert not re.search(r"registry_(deadletter|ledger)\b", read)

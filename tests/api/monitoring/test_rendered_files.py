@@ -7,6 +7,7 @@ import yaml
 
 from registry.models import Environment, Integration, Person
 from registry.monitoring import RENDERINGS
+from tests import landscape
 from tests.api.checked import CheckedClient
 from tests.api.conftest import Speak
 
@@ -50,3 +51,41 @@ def test_other_names_are_refused_with_those_that_exist(approved: Integration, re
         answer = reader.get(f"{where}/nagios")
         assert answer.status_code == 404
         assert "prometheus-rules" in answer.json()["fix"]
+
+
+ROUTES = [{"condition": "Anything", "channel": "slack", "target": target} for target in ("#checkout", "#payments")]
+BREAKER = {
+    "name": "integration_circuit_open",
+    "condition": "equals",
+    "threshold": "1",
+    "type": "gauge",
+    "lasting": "PT0S",
+    "severity": "critical",
+}
+
+
+class TestRecordWithAlerts:
+    @pytest.fixture
+    def design_document(self) -> dict[str, Any]:
+        document = landscape.document(monitoring={"metrics": [BREAKER], "alert_routes": ROUTES})
+        document["contracts"][0]["policy"].setdefault("circuit_breaker", {})["alert_after_seconds"] = 17
+        return document
+
+    def test_the_breaker_alert_has_the_delay_of_the_contract(
+        self, approved: Integration, reader: CheckedClient
+    ) -> None:
+        [group] = yaml.safe_load(reader.get(f"{ONE}/prometheus-rules").content)["groups"]
+        assert [rule["for"] for rule in group["rules"] if rule.get("alert") == "IntegrationCircuitOpen"] == ["17s"]
+
+    def test_each_slack_route_has_its_own_secret_beside_the_shared_one(
+        self, approved: Integration, reader: CheckedClient
+    ) -> None:
+        def list_secrets(query: str) -> list[str]:
+            receivers = yaml.safe_load(reader.get(f"{ALL}/alertmanager{query}").content)["receivers"]
+            configs = [config for receiver in receivers for config in receiver.get("slack_configs", [])]
+            assert all(config["send_resolved"] for config in configs)
+            return [config["api_url_file"].removeprefix("/etc/alertmanager/secrets/") for config in configs]
+
+        assert list_secrets("") == ["slack-checkout", "slack", "slack-payments", "slack"]
+        assert list_secrets("?shared_slack=false") == ["slack-checkout", "slack-payments"]
+        assert reader.get(f"{ALL}/alertmanager?shared_slack=perhaps").status_code == 422

@@ -45,7 +45,7 @@ def test_calls_breakers_and_durations_are_told(approved: Integration, catalog: C
         f"registry_integration_retries_total{{{PLACE}}}": 3,
         f"registry_integration_rejected_total{{{PLACE}}}": 2,
         f"registry_integration_timeouts_total{{{PLACE}}}": 1,
-        f"registry_integration_circuit_open{{{PLACE}}}": 1,
+        f"registry_integration_circuit_open{{{PLACE}}}": 2,
         f"registry_integration_latency_ms_count{{{PLACE}}}": 10,
         f"registry_integration_latency_ms_sum{{{PLACE}}}": 80_000,
     }
