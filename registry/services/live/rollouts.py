@@ -19,7 +19,7 @@ from registry.models.releases import MAX_BODY_SIZE
 from registry.services import locks
 from registry.services.audit import events
 from registry.services.live import releases
-from registry.services.live.safeguard import CRITICAL
+from registry.services.live.safeguard import CRITICAL, had_trouble_before
 from registry.services.notifications import notices
 from registry.services.text import MAX_REMARK_LENGTH, Reading, remark
 
@@ -133,7 +133,8 @@ def _objection(rollout: Rollout, now: datetime) -> str:
     if refusing := reports.filter(refused_number=rollout.release.number).first():
         return f"{refusing.instance.name} refused the release: {refusing.refused_reason}"
     alerts = Alert.objects.filter(integration=rollout.integration, environment=rollout.environment)
-    if alert := alerts.filter(severity=CRITICAL, started_at__gte=rollout.started_at).first():
+    alert = alerts.filter(severity=CRITICAL, started_at__gte=rollout.started_at).first()
+    if alert and not had_trouble_before(rollout.release):
         return f"The critical alert {alert.name} started."
     is_over = now >= rollout.due_at
     if is_over and not reports.filter(content_hash=rollout.revision.content_hash).exists():

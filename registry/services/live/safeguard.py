@@ -4,9 +4,15 @@ from dataclasses import dataclass
 from datetime import timedelta
 
 from django.db import transaction
+from django.db.models import Q
+from django.utils import timezone
 
 from registry.errors import DomainError
-from registry.models import Alert, Release
+from registry.models import Alert, Release, TrafficMinute
+from registry.models.alerts import REPEATED_WITHIN
+from registry.monitoring import Subject
+from registry.monitoring.routes import plan
+from registry.monitoring.signals import SIGNALS, SYNTHETIC_CHECK
 from registry.services import locks
 from registry.services.live import releases
 
@@ -14,6 +20,12 @@ SOON = timedelta(minutes=30)
 CRITICAL = "critical"
 CAUSES = (Release.Kind.APPROVAL, Release.Kind.PUBLISHED, Release.Kind.SCHEDULED, Release.Kind.PROMOTED)
 """The kinds of releases that bring another version."""
+FAILING_CALLS = (SIGNALS["circuit_open"].alert, SIGNALS["error_rate"].alert, SYNTHETIC_CHECK.alert)
+"""The alerts that show an outage whatever their severity."""
+CALM = timedelta(minutes=5)
+"""An alert that ended less than this before a release may only have paused."""
+MIN_FAILED_CALLS = 5
+"""Fewer failed calls just before a release are not taken for an outage."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -29,7 +41,7 @@ class Suspicion:
 
 
 def suspicion(alert: Alert) -> Suspicion | None:
-    """Return the release in force if the alert started soon after it and another version preceded it."""
+    """Return the release in force if the trouble began soon after it and another version preceded it."""
     if alert.environment is None:
         return None
     release = releases.in_force(alert.integration, alert.environment)
@@ -38,11 +50,55 @@ def suspicion(alert: Alert) -> Suspicion | None:
     earlier = Release.objects.filter(integration=alert.integration, environment=alert.environment)
     others = earlier.filter(number__lt=release.number).exclude(revision=release.revision_id)
     before = others.select_related("revision", "environment").defer("body").order_by("-number").first()
-    return Suspicion(release, before) if before else None
+    if before is None or had_trouble_before(release):
+        return None
+    return Suspicion(release, before)
+
+
+def had_trouble_before(release: Release) -> bool:
+    """Return whether alerts or reported calls show that the integration was already failing at the release."""
+    return _had_alert_before(release) or _had_failures_before(release)
+
+
+def _had_alert_before(release: Release) -> bool:
+    alerts = Alert.objects.filter(
+        Q(environment=release.environment_id) | Q(environment__isnull=True),
+        Q(severity=CRITICAL) | Q(name__in=FAILING_CALLS),
+        Q(ended_at__gte=release.released_at - CALM)
+        | Q(ended_at__isnull=True, seen_at__gte=release.released_at - REPEATED_WITHIN),
+        integration=release.integration_id,
+    )
+    delays = _find_delays(release)
+    for name, started_at in alerts.values_list("name", "started_at"):
+        if started_at - delays.get(name, timedelta()) < release.released_at:
+            return True
+    return False
+
+
+def _find_delays(release: Release) -> dict[str, timedelta]:
+    """Return, by the name of an alert, how long its condition has at least lasted when it starts."""
+    subject = Subject(slug="", name="", version="", record=release.revision.record, environments=(), url="")
+    delays: dict[str, timedelta] = {}
+    for alert in plan(subject).alerts:
+        delay = timedelta(seconds=alert.lasting)
+        delays[alert.name] = min(delay, delays.get(alert.name, delay))
+    return delays
+
+
+def _had_failures_before(release: Release) -> bool:
+    """Return whether at least half the calls of a contract failed in the last whole minute before the release."""
+    last_minute = release.released_at.replace(second=0, microsecond=0) - timedelta(minutes=1)
+    traffic = TrafficMinute.objects.filter(
+        integration=release.integration_id, environment=release.environment_id, minute=last_minute
+    )
+    for calls, failures, rejected in traffic.values_list("calls", "failures", "rejected"):
+        if failures + rejected >= max(MIN_FAILED_CALLS, calls - failures):
+            return True
+    return False
 
 
 def roll_back(alert: Alert) -> Release | None:
-    """Roll back the release that a critical alert followed, if its design record asks for it."""
+    """Roll back the release that a critical alert followed, if its design record asks for it and it is recent."""
     if alert.severity != CRITICAL or alert.ended_at is not None or alert.environment is None:
         return None
     try:
@@ -56,6 +112,8 @@ def _roll_back(alert: Alert) -> Release | None:
     alert.integration = locks.integration(alert.integration_id)
     found = suspicion(alert)
     if found is None or not found.release.revision.record.monitoring.roll_back_on_alert:
+        return None
+    if timezone.now() - found.release.released_at > SOON:
         return None
     releases.require_not_retired(alert.integration)
     by = found.release.released_by

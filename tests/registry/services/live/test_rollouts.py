@@ -69,6 +69,18 @@ def test_each_kind_of_trouble_rolls_it_back(fleet: Fleet, oncall: Person) -> Non
     assert Notice.objects.filter(kind="release.rolled_back", person=fleet.by).count() == len(troubles)
 
 
+def test_an_outage_that_began_earlier_does_not_roll_it_back(fleet: Fleet, oncall: Person) -> None:
+    test_safeguard.report(oncall, minutes=-10)
+    rollout = fleet.start()
+    test_safeguard.report(oncall, minutes=0)
+    assert watched(rollout) == "running"
+
+
+def test_the_timeline_names_the_version_that_is_rolled_out(fleet: Fleet) -> None:
+    fleet.start()
+    assert "Rollout started: 1.1" in text(browse(fleet.by).get(reverse("monitoring", args=[fleet.integration.slug])))
+
+
 def test_it_is_rolled_back_if_its_instances_fell_silent(fleet: Fleet) -> None:
     rollout = fleet.start()
     fleet.call()

@@ -7,7 +7,7 @@ import pytest
 from django.urls import reverse
 from django.utils import timezone
 
-from registry.models import Environment, Event, Integration, Notice, Person, Release
+from registry.models import Alert, Environment, Event, Integration, Notice, Person, Release, TrafficMinute
 from registry.services.authoring import revisions
 from registry.services.live import releases
 from registry.services.monitoring import alerts
@@ -28,7 +28,10 @@ def agreed() -> bool:
 
 @pytest.fixture
 def design_document(agreed: bool) -> dict[str, Any]:
-    return landscape.document(monitoring={"roll_back_on_alert": agreed})
+    latency = {"name": "integration_latency_p99_ms", "condition": "above", "threshold": "900", "lasting": "PT5M"}
+    latency |= {"type": "histogram", "unit": "ms", "severity": "critical"}
+    route = {"condition": "Latency", "channel": "pagerduty", "target": "on-call", "escalation": "At once"}
+    return landscape.document(monitoring={"roll_back_on_alert": agreed, "metrics": [latency], "alert_routes": [route]})
 
 
 @shared_fixture
@@ -47,13 +50,20 @@ def served() -> str:
     return found.revision.version
 
 
-def report(by: Person, *, minutes: int = 4, severity: str = "critical", environment: str = "production") -> None:
+def report(
+    by: Person,
+    *,
+    minutes: int = 4,
+    severity: str = "critical",
+    environment: str = "production",
+    name: str = "IntegrationErrorRate",
+) -> None:
     started_at = timezone.now() + timedelta(minutes=minutes)
     found = Reported(
         integration="orders-to-payments",
         environment=environment,
         fingerprint=f"f{minutes}",
-        name="IntegrationErrorRate",
+        name=name,
         severity=severity,
         summary="",
         started_at=started_at,
@@ -104,3 +114,67 @@ def test_without_agreement_the_page_offers_to_roll_back(
     assert link in shown.content.decode()
     assert "release 2 (1.1)" in text(shown)
     assert link not in browse(mallory).get(page).content.decode()
+
+
+@AGREED
+@pytest.mark.parametrize(
+    ("earlier", "ended_minutes_ago", "expected"),
+    [
+        ({"name": "Custom"}, None, "1.1"),
+        ({"name": "Custom"}, 2, "1.1"),
+        ({"name": "IntegrationCircuitOpen", "severity": "high"}, None, "1.1"),
+        ({"name": "Custom"}, 10, "1.0"),
+        ({"name": "IntegrationDeadLetters", "severity": "high"}, None, "1.0"),
+        ({"name": "Custom", "environment": "staging"}, None, "1.0"),
+    ],
+    ids=["firing", "paused", "open breaker", "over", "unrelated", "elsewhere"],
+)
+def test_a_release_during_an_outage_is_not_rolled_back(
+    second: Integration, oncall: Person, earlier: dict[str, Any], ended_minutes_ago: int | None, expected: str
+) -> None:
+    report(oncall, minutes=-20, **earlier)
+    if ended_minutes_ago:
+        Alert.objects.update(ended_at=timezone.now() - timedelta(minutes=ended_minutes_ago))
+    report(oncall)
+    assert served() == expected
+
+
+@AGREED
+@pytest.mark.parametrize(("minutes", "expected"), [(2, "1.1"), (6, "1.0")])
+def test_the_time_that_an_alert_waited_counts_as_trouble(
+    second: Integration, oncall: Person, minutes: int, expected: str
+) -> None:
+    report(oncall, minutes=minutes, name="IntegrationLatency")
+    assert served() == expected
+
+
+@AGREED
+@pytest.mark.parametrize(("failures", "expected"), [(60, "1.1"), (6, "1.0")])
+def test_calls_that_failed_before_any_alert_count_as_trouble(
+    second: Integration, oncall: Person, failures: int, expected: str
+) -> None:
+    release = Release.objects.filter(environment__slug="production").latest("number")
+    minute = release.released_at.replace(second=0, microsecond=0) - timedelta(minutes=1)
+    TrafficMinute.objects.create(
+        integration=second, environment=release.environment, contract="api", minute=minute, calls=100, failures=failures
+    )
+    report(oncall)
+    assert served() == expected
+
+
+@AGREED
+def test_an_alert_that_arrives_after_the_30_minutes_rolls_nothing_back(
+    second: Integration, oncall: Person, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    later = timezone.now() + timedelta(minutes=31)
+    monkeypatch.setattr(timezone, "now", lambda: later)
+    report(oncall, minutes=-27)
+    assert served() == "1.1"
+
+
+@AGREED
+def test_the_timeline_names_no_person_for_an_automatic_roll_back(second: Integration, oncall: Person) -> None:
+    report(oncall)
+    page = text(browse(oncall).get(reverse("monitoring", args=[second.slug])))
+    assert "Rolled back: 1.0 just now in Production by the registry" in page
+    assert page.count("by the registry") == 1
