@@ -1,12 +1,16 @@
 """Reads from Pact brokers whether providers fulfil the contracts of design records in force."""
 
+import base64
 import json
 import logging
+from contextlib import suppress
 from pathlib import Path
 from typing import Any
 from urllib.parse import urlencode
 
 from django.conf import settings
+from django.core.cache import cache
+from redis.exceptions import RedisError
 
 from registry import outgoing_http
 from registry.errors import DomainError
@@ -18,11 +22,17 @@ from registry.services.monitoring.scenario_results import Reported
 log = logging.getLogger(__name__)
 
 TOKEN = "pact-broker"  # noqa: S105 - the name of a file
-"""The file with the broker's token, in the integration's folder in CHECK_SECRETS. Without it, none is sent."""
+"""The file with a token or `user:password`, in the integration's folder in CHECK_SECRETS. Without it, none is sent."""
+PROBLEM_SECONDS = 3_600
+"""How long a problem is remembered. Brokers are read every 15 minutes."""
 
 
 class NoAnswer(Exception):
     """The broker did not return results. The message says why."""
+
+
+class NoResult(NoAnswer):
+    """The broker works, but has no result for one pact."""
 
 
 def read_all() -> int:
@@ -30,11 +40,27 @@ def read_all() -> int:
     told = Integration.objects.filter(in_force__document__testing__pact__has_key="broker_url")
     changed = 0
     for integration in told.exclude(state=Integration.State.RETIRED).select_related("in_force").iterator(chunk_size=50):
+        problem = ""
         try:
             changed += read(integration)
-        except (NoAnswer, DomainError) as problem:
-            log.info("no results from the Pact broker of %s: %s", integration.slug, problem)
+        except (NoAnswer, DomainError) as error:
+            problem = str(error)
+            log.warning("no results from the Pact broker of %s: %s", integration.slug, problem)
+        with suppress(RedisError):
+            cache.set(_problem_key(integration), problem, PROBLEM_SECONDS)
     return changed
+
+
+def find_problem(integration: Integration) -> str:
+    """Return why the broker of the version in force could not be read the last time, or an empty string."""
+    try:
+        return str(cache.get(_problem_key(integration), ""))
+    except RedisError:
+        return ""
+
+
+def _problem_key(integration: Integration) -> str:
+    return f"pact-broker:problem:{integration.in_force_id}"
 
 
 def read(integration: Integration) -> int:
@@ -45,43 +71,85 @@ def read(integration: Integration) -> int:
     assert integration.in_force is not None
     version = version_of(integration.in_force)
     last, changed = scenario_results.last_results(version), 0
+    problems: list[str] = []
     for file in pacts(version.record):
-        found = _ask(integration.slug, version.record.testing.pact.broker_url or "", file)
+        try:
+            found = _ask(integration.slug, version.record.testing.pact.broker_url or "", file)
+        except NoResult as problem:
+            problems.append(str(problem))
+            continue
         known = last.get(file.title)
         provider = System.objects.filter(slug=file.systems[1]).first()
         if found and provider and (known is None or known.outcome != found.outcome):
             scenario_results.report(integration, version, [found], by=provider)
             changed += 1
+    if problems:
+        raise NoAnswer(" ".join(problems))
     return changed
 
 
 def _ask(slug: str, broker: str, file: PactFile) -> Reported | None:
-    """Return the result for the latest versions of both. None if the provider has not verified the pact yet."""
-    latest = [("latestby", "cvp"), ("limit", "1")]
-    sides = [(f"q[][{name}]", value) for side in (file.consumer, file.provider)
-             for name, value in (("pacticipant", side), ("latest", "true"))]  # fmt: skip
-    url = f"{broker.rstrip('/')}/matrix?{urlencode([*sides, *latest])}"
-    headers = {"Accept": "application/hal+json", "User-Agent": "integration-registry"}
-    secret = Path(settings.CHECK_SECRETS) / slug / TOKEN
-    if secret.is_file():
-        headers["Authorization"] = f"Bearer {secret.read_text('utf-8').strip()}"
+    """Return the result for the latest versions on both main branches. None if the pact is not verified yet."""
+    try:
+        rows = _fetch_rows(slug, broker, file, on_main_branch=True)
+        if not rows:
+            # Teams that publish without branches have no main branch.
+            latest = _fetch_rows(slug, broker, file, on_main_branch=False)
+            if any(map(_has_branch, latest)):
+                raise NoResult(f"It has no result for the main branches of {file.consumer} and {file.provider}.")
+            rows = latest
+        return _parse_result(rows[0], file) if rows else None
+    except (ValueError, KeyError, TypeError, AttributeError, RecursionError):
+        raise NoAnswer("It returned something else than a matrix.") from None
+
+
+def _fetch_rows(slug: str, broker: str, file: PactFile, *, on_main_branch: bool) -> list[Any]:
+    query: list[tuple[str, str]] = []
+    for side in (file.consumer, file.provider):
+        query += [("q[][pacticipant]", side), ("q[][latest]", "true")]
+        if on_main_branch:
+            query.append(("q[][mainBranch]", "true"))
+    query += [("latestby", "cvp"), ("limit", "1")]
+    url = f"{broker.rstrip('/')}/matrix?{urlencode(query)}"
+    headers = {"Accept": "application/hal+json", "User-Agent": "integration-registry", **_authorize(slug)}
     try:
         answer = outgoing_http.send("GET", url, b"", headers, allowed=settings.CHECK_NETWORKS)
     except (outgoing_http.Refused, outgoing_http.Failed) as problem:
         raise NoAnswer(str(problem)) from None
+    if answer.status in (401, 403):
+        fix = f"An operator puts a token or user:password into the file {slug}/{TOKEN} in CHECK_SECRETS."
+        raise NoAnswer(f"It responded {answer.status}. {fix}")
+    if answer.status == 400:
+        raise NoResult(f"It responded 400, as it does if it doesn't know {file.consumer} or {file.provider}.")
     if answer.status != 200:
         raise NoAnswer(f"It responded {answer.status}.")
-    return _result(answer.body, file)
+    return list(json.loads(answer.body)["matrix"])
 
 
-def _result(body: bytes, file: PactFile) -> Reported | None:
+def _authorize(slug: str) -> dict[str, str]:
+    """Return the header for a self-hosted broker's `user:password`, or for a token."""
     try:
-        rows: list[Any] = json.loads(body)["matrix"]
-        verified = rows[0]["verificationResult"] if rows else None
-        if not verified:
-            return None
-        succeeded, number = verified["success"], rows[0]["provider"]["version"]["number"]
-    except (ValueError, KeyError, TypeError, IndexError, RecursionError):
-        raise NoAnswer("It returned something else than a matrix.") from None
-    detail = f"The Pact broker has the result of {file.provider} {number}."[:500]
-    return Reported(file.title, "passed" if succeeded is True else "failed", detail)
+        credential = (Path(settings.CHECK_SECRETS) / slug / TOKEN).read_text("utf-8").strip()
+    except FileNotFoundError:
+        return {}
+    except (OSError, UnicodeDecodeError):
+        raise NoAnswer(f"The file {slug}/{TOKEN} in CHECK_SECRETS can't be read.") from None
+    if ":" in credential:
+        return {"Authorization": f"Basic {base64.b64encode(credential.encode()).decode()}"}
+    # The HTTP client would quote an invalid header in its error, which pages show.
+    if not credential.isascii() or not credential.isprintable():
+        raise NoAnswer(f"The file {slug}/{TOKEN} in CHECK_SECRETS must have one line: a token or user:password.")
+    return {"Authorization": f"Bearer {credential}"} if credential else {}
+
+
+def _has_branch(row: Any) -> bool:
+    versions = [row[side].get("version") or {} for side in ("consumer", "provider")]
+    return any(version.get("branch") for version in versions)
+
+
+def _parse_result(row: Any, file: PactFile) -> Reported | None:
+    verification = row["verificationResult"]
+    if not verification:
+        return None
+    detail = f"The Pact broker has the result of {file.provider} {row['provider']['version']['number']}."
+    return Reported(file.title, "passed" if verification["success"] is True else "failed", detail[:500])

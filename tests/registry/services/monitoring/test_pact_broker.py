@@ -1,14 +1,18 @@
 """Results of provider verifications, read from a Pact broker."""
 
 import json
+from pathlib import Path
 from typing import Any
+from urllib.parse import unquote
 
 import pytest
+from django.urls import reverse
 
 from registry import outgoing_http
-from registry.models import Integration, version_of
+from registry.models import Integration, Person, version_of
 from registry.services.monitoring import pact_broker, scenario_results
 from tests import landscape
+from tests.console.browsing import browse, text
 
 TITLE = "Pact of order-service with payment-service"
 
@@ -50,11 +54,62 @@ def test_only_changes_are_stored(approved: Integration, monkeypatch: pytest.Monk
         assert outcome(approved) == stored
 
 
-def test_the_latest_versions_of_both_sides_are_compared(approved: Integration, monkeypatch: pytest.MonkeyPatch) -> None:
-    asked = answer(monkeypatch, 200, '{"matrix": []}')
+def test_the_main_branches_of_both_sides_are_compared(approved: Integration, monkeypatch: pytest.MonkeyPatch) -> None:
+    requests = answer(monkeypatch, 200, json.dumps({"matrix": [row(success=True)]}))
     pact_broker.read_all()
-    [url] = asked
-    assert url.startswith("GET https://pact.example.com/matrix?q%5B%5D%5Bpacticipant%5D=order-service&")
+    assert [unquote(request) for request in requests] == [
+        "GET https://pact.example.com/matrix?q[][pacticipant]=order-service&q[][latest]=true&q[][mainBranch]=true"
+        "&q[][pacticipant]=payment-service&q[][latest]=true&q[][mainBranch]=true&latestby=cvp&limit=1"
+    ]
+
+
+@pytest.mark.parametrize(
+    ("branch", "expected", "problem"),
+    [
+        (None, "passed", ""),
+        ("feature", None, "It has no result for the main branches of order-service and payment-service."),
+    ],
+)
+def test_the_latest_versions_only_count_if_they_have_no_branch(
+    approved: Integration, monkeypatch: pytest.MonkeyPatch, branch: str | None, expected: str | None, problem: str
+) -> None:
+    latest = row(success=True) | {"consumer": {"version": {"number": "1", "branch": branch}}}
+
+    def send(method: str, url: str, *_: Any, **__: Any) -> outgoing_http.Answer:
+        return outgoing_http.Answer(200, json.dumps({"matrix": [] if "mainBranch" in url else [latest]}).encode())
+
+    monkeypatch.setattr(outgoing_http, "send", send)
+    pact_broker.read_all()
+    assert (outcome(approved), pact_broker.find_problem(approved)) == (expected, problem)
+
+
+@pytest.mark.parametrize(
+    ("secret", "header"), [("reader:pass:word\n", "Basic cmVhZGVyOnBhc3M6d29yZA=="), ("token", "Bearer token")]
+)
+def test_the_page_shows_a_refusal_until_the_secret_is_there(
+    approved: Integration,
+    mallory: Person,
+    monkeypatch: pytest.MonkeyPatch,
+    settings: Any,
+    tmp_path: Path,
+    secret: str,
+    header: str,
+) -> None:
+    def send(method: str, url: str, body: bytes, headers: dict[str, str], **_: Any) -> outgoing_http.Answer:
+        status = 200 if headers.get("Authorization") == header else 401
+        return outgoing_http.Answer(status, json.dumps({"matrix": [row(success=True)]}).encode())
+
+    def read_page() -> str:
+        pact_broker.read_all()
+        return text(browse(mallory).get(reverse("monitoring", args=[approved.slug])))
+
+    monkeypatch.setattr(outgoing_http, "send", send)
+    settings.CHECK_SECRETS = str(tmp_path)
+    assert "Pact broker are missing or out of date. It responded 401. An operator puts a token" in read_page()
+    (tmp_path / approved.slug).mkdir()
+    (tmp_path / approved.slug / "pact-broker").write_text(secret)
+    assert "Pact broker" not in read_page()
+    assert outcome(approved) == "passed"
 
 
 @pytest.mark.parametrize(
