@@ -50,8 +50,9 @@ x-settings: &settings
 
 x-registry: &registry
   <<: *service
-  build: .
+  # Only `migrate` builds the image: builds of one tag that run at the same time can fail.
   image: integration-registry:latest
+  pull_policy: never
   init: true
   read_only: true
   tmpfs: [/tmp]
@@ -73,7 +74,8 @@ x-registry: &registry
     PUBLIC_URL: ${PUBLIC_URL:?such as https://registry.example.com}
     BEHIND_PROXY: ${BEHIND_PROXY:-1}
     WEB_SOCKET: /run/registry/web.sock
-  secrets: [app_database_url, secret_key, signing_key, metrics_token]
+    PROMETHEUS_URL: ${PROMETHEUS_URL-http://prometheus:9090}
+  secrets: [app_database_url, secret_key, signing_key, metrics_token, oidc]
   volumes:
     - state:/var/lib/registry
     - sockets:/run/registry
@@ -95,11 +97,12 @@ services:
     shm_size: 256mb
     stop_grace_period: 1m
     healthcheck:
-      test: ["CMD", "pg_isready", "-q", "-U", "registry", "-d", "registry"]
+      # Over TCP, because the server that initialises the database only listens on its socket, and then stops.
+      test: ["CMD", "pg_isready", "-q", "-h", "127.0.0.1", "-U", "registry", "-d", "registry"]
       interval: 5s
       timeout: 3s
       retries: 10
-      start_period: 20s
+      start_period: 2m
 
   valkey:
     image: valkey/valkey:9
@@ -115,6 +118,7 @@ services:
 
   migrate:
     <<: *registry
+    build: .
     restart: "no"
     # Connects as the owner of the tables. The other services use a role that can't change signatures or the audit log.
     command: [integration-registry, migrate]
@@ -125,10 +129,12 @@ services:
       <<: *environment
       DATABASE_URL_FILE: /run/secrets/database_url
       APP_DATABASE_URL_FILE: /run/secrets/app_database_url
-    secrets: [database_url, app_database_url, secret_key, signing_key, metrics_token]
-    networks: [inside]
+    secrets: [database_url, app_database_url, secret_key, signing_key, metrics_token, oidc]
+    # Also runs the operator's commands, such as `sendtestemail`.
+    networks: [inside, outside]
     depends_on:
       postgres: {condition: service_healthy}
+      valkey: {condition: service_healthy}
 
   web:
     <<: *registry
@@ -244,3 +250,4 @@ secrets:
   secret_key: {file: ./deploy/secrets/secret_key}
   signing_key: {file: ./deploy/secrets/signing_key}
   metrics_token: {file: ./deploy/secrets/metrics_token}
+  oidc: {file: "${OIDC_SECRET_SOURCE:-/dev/null}"}
