@@ -10,6 +10,9 @@ ENV PATH=/opt/venv/bin:$PATH PYTHONUNBUFFERED=1 PYTHONDONTWRITEBYTECODE=1 \
     WEB_SOCKET=/run/registry/web.sock HOST=0.0.0.0
 RUN useradd --system --uid 10001 --home-dir /var/lib/registry --create-home registry \
     && install -d -o registry -m 0700 /run/registry /backups
+# Graphviz, which draws the map, loads these libraries from the system.
+RUN apt-get update && apt-get install -y --no-install-recommends libx11-6 libxext6 libxrender1 libglib2.0-0t64 libexpat1 \
+    && rm -rf /var/lib/apt/lists/*
 # `backup` and `restore` need the client programs of the server's version, from PostgreSQL's own packages.
 ARG POSTGRES_VERSION=18
 RUN apt-get update && apt-get install -y --no-install-recommends postgresql-common \
@@ -18,6 +21,7 @@ RUN apt-get update && apt-get install -y --no-install-recommends postgresql-comm
 RUN printf '#!/bin/sh\nPYTHONPATH=/srv/registry exec python -m server "$@"\n' > /usr/local/bin/integration-registry \
     && chmod 755 /usr/local/bin/integration-registry
 COPY --from=packages /opt/venv /opt/venv
+RUN python -c "import pygraphviz"
 WORKDIR /srv/registry
 COPY . .
 # Collected at build time; these keys sign nothing and stay in this one step.

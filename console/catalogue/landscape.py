@@ -8,7 +8,7 @@ from django.shortcuts import render
 from django.utils.safestring import mark_safe
 
 from console.catalogue import landscape_map as maps
-from registry.exporters.landscape import landscape_mermaid
+from registry.exporters.landscape import NotArranged, TimedOut, landscape_mermaid
 from registry.models import Environment, Integration, System, Team
 from registry.models.landscape import Wanted
 from registry.record import labels
@@ -26,14 +26,23 @@ def landscape(request: HttpRequest) -> HttpResponse:
         "shown": shown,
         "system": system,
         "lines": [(maps.line_id(each), each, places[each.start], places[each.end]) for each in shown.graph.links],
-        # The map comes from the project's own exporter, which escapes its text.
-        "map": mark_safe(maps.drawn(shown, maps.address)) if places else "",  # noqa: S308
+        **(_draw(shown) if places else {}),
         "systems": System.objects.values_list("slug", "name")[:MAX_CHOICES],
         "menus": _menus(wanted),
         "is_filtered": wanted != Wanted() or bool(system),
         "query": request.GET.urlencode(),
     }
     return render(request, "console/catalogue/landscape.html", context)
+
+
+def _draw(selection: maps.Shown) -> dict[str, Any]:
+    """Return the map for the template, or why there is none."""
+    try:
+        svg = maps.drawn(selection, maps.address)
+    except NotArranged as error:
+        return {"map_timed_out": isinstance(error, TimedOut)}
+    # The map comes from the project's own exporter, which escapes its text.
+    return {"map": mark_safe(svg)}  # noqa: S308
 
 
 def mermaid(request: HttpRequest) -> HttpResponse:

@@ -17,6 +17,7 @@ from registry.exporters.landscape import (
     NotArranged,
     Place,
     Reach,
+    TimedOut,
     around_team,
     arrange,
     blast_radius,
@@ -116,21 +117,31 @@ def _uses(wanted: Wanted) -> tuple[list[tuple[str, str, int]], dict[str, str]]:
 
 
 def drawn(map_: Shown, address: Callable[[Place | Link], str]) -> str:
-    """Return the SVG, or an empty string if Graphviz found no layout. Layouts are cached for a day."""
-    asked = question(map_.graph)
-    key = f"landscape:layout:{_digest(asked)}"
-    answer = cache.get(key)
-    if answer is None:
-        try:
-            answer = arrange(asked)
-        except NotArranged as error:
-            log.warning("The landscape was not arranged: it %s", error)
-            answer = {}
-        cache.set(key, answer, A_DAY if answer else A_MINUTE)
-    if not answer:
-        return ""
+    """Return the SVG. Raises NotArranged if Graphviz failed, and TimedOut if it found no layout in time."""
+    answer = _find_layout(question(map_.graph))
     focus = map_.focus.key if map_.focus else ""
     return landscape_svg(map_.graph, Layout.read(answer), address=address, focus=focus, affected=map_.affected)
+
+
+def _find_layout(graph_json: str) -> dict[str, Any]:
+    """Return the layout, which is cached for a day. A timeout is cached for a minute, as an empty layout."""
+    key = f"landscape:layout:{_digest(graph_json)}"
+    layout: dict[str, Any] | None = cache.get(key)
+    if layout == {}:
+        raise TimedOut("took too long a moment ago")
+    if layout is not None:
+        return layout
+    try:
+        layout = arrange(graph_json)
+    except TimedOut as error:
+        log.warning("The landscape was not arranged: it %s", error)
+        cache.set(key, {}, A_MINUTE)
+        raise
+    except NotArranged as error:
+        log.error("The landscape was not arranged: it %s", error)
+        raise
+    cache.set(key, layout, A_DAY)
+    return layout
 
 
 def address(of: Place | Link) -> str:

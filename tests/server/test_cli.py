@@ -76,6 +76,12 @@ def test_production_settings_pass_the_deployment_check(run):
     assert done.returncode == 0, done.stderr
 
 
+def test_the_deployment_check_names_settings_that_cannot_work(run):
+    done = run("check", "--deploy", more="PROMETHEUS_URL=prometheus:9090\nOIDC_CLIENT_SECRET_FILE=/dev/null")
+    assert "Monitoring pages can't read Prometheus." in done.stderr
+    assert "The file with the secret for single sign-on is empty." in done.stderr
+
+
 def test_the_bill_of_materials_names_versions_and_licences(run):
     found = {each["name"]: each for each in json.loads(run("sbom").stdout)["components"]}
     assert found["django"]["purl"].startswith("pkg:pypi/django@5.")

@@ -8,6 +8,7 @@ import subprocess
 import pytest
 import yaml
 
+from registry.services.operations.deploy_checks import MAP_PACKAGES
 from server.places import PROJECT
 
 CHART = str(PROJECT / "deploy" / "helm" / "integration-registry")
@@ -58,3 +59,16 @@ def test_compose_hands_on_settings_and_limits_every_service(tmp_path):
     for name in ("front", "web", "worker", "beat", "migrate"):
         assert services[name]["environment"].items() >= wanted.items()
     assert all(each["mem_limit"] and each["logging"]["options"]["max-size"] for each in services.values())
+    assert services["web"]["environment"]["PROMETHEUS_URL"] == "http://prometheus:9090"
+    assert "oidc" in [secret["source"] for secret in services["web"]["secrets"]]
+
+
+def test_compose_builds_the_image_once_and_waits_for_the_real_database():
+    services = yaml.safe_load((PROJECT / "docker-compose.yml").read_text())["services"]
+    assert [name for name, service in services.items() if "build" in service] == ["migrate"]
+    assert "-h 127.0.0.1" in " ".join(services["postgres"]["healthcheck"]["test"])
+
+
+@pytest.mark.parametrize("path", ["Dockerfile", "docs/guides/operator.md"])
+def test_installations_get_the_libraries_of_the_map(path):
+    assert MAP_PACKAGES in (PROJECT / path).read_text()

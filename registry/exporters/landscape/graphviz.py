@@ -7,7 +7,7 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
-__all__ = ["Layout", "NotArranged", "arrange"]
+__all__ = ["Layout", "NotArranged", "TimedOut", "arrange"]
 
 SECONDS = 10.0
 CHILD = Path(__file__).with_name("dot.py")
@@ -16,6 +16,10 @@ Point = tuple[float, float]
 
 class NotArranged(Exception):
     """Graphviz failed, or found no layout in time."""
+
+
+class TimedOut(NotArranged):
+    """Graphviz found no layout in time."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -45,7 +49,7 @@ def arrange(question: str, *, seconds: float = SECONDS) -> dict[str, Any]:
     try:
         done = subprocess.run(command, input=question, capture_output=True, text=True, timeout=seconds, check=False)
     except subprocess.TimeoutExpired as error:
-        raise NotArranged(f"took more than {seconds} s") from error
+        raise TimedOut(f"took more than {seconds} s") from error
     if done.returncode:
         raise NotArranged(f"ended with {done.returncode}: {done.stderr[-500:]}")
     answer: dict[str, Any] = json.loads(done.stdout)

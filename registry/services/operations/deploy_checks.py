@@ -1,9 +1,16 @@
 """What `check --deploy` checks in addition to Django's own list."""
 
+import json
+import os
 from typing import Any
 
 from django.conf import settings
 from django.core import checks
+
+from registry.exporters.landscape import NotArranged, arrange
+
+MAP_PACKAGES = "libx11-6 libxext6 libxrender1 libglib2.0-0t64 libexpat1"
+"""The packages of Debian 13 with the libraries that Graphviz loads from the system."""
 
 
 def production_settings(**_: Any) -> list[checks.CheckMessage]:
@@ -15,9 +22,32 @@ def production_settings(**_: Any) -> list[checks.CheckMessage]:
             "Every request is redirected to https again, because the proxy's headers are ignored.",
             "BEHIND_PROXY=1",
         ),
+        (
+            settings.PROMETHEUS_URL and not settings.PROMETHEUS_URL.lower().startswith(("http://", "https://")),
+            "Monitoring pages can't read Prometheus.",
+            "PROMETHEUS_URL to an address that begins with http:// or https://",
+        ),
+        (
+            os.environ.get("OIDC_CLIENT_SECRET_FILE") and not settings.OIDC_CLIENT_SECRET,
+            "The file with the secret for single sign-on is empty.",
+            "OIDC_SECRET_SOURCE if you use Compose, or write the secret into the file",
+        ),
     )
     return [
         checks.Warning(text, hint=f"Set {setting}.", id=f"registry.W{number:03}")
         for number, (applies, text, setting) in enumerate(problems, 1)
         if applies
     ]
+
+
+def check_map(**_: Any) -> list[checks.CheckMessage]:
+    """Lay out a small map in the same way as the page."""
+    nodes = [{"id": name, "width": 100, "height": 40, "group": "team"} for name in ("a", "b")]
+    graph = {"nodes": nodes, "lines": [{"id": "line", "start": "a", "end": "b"}], "groups": {"team": 80}}
+    try:
+        arrange(json.dumps(graph))
+    except NotArranged as error:
+        cause = str(error).strip().splitlines()[-1]
+        hint = f"Install the libraries that Graphviz needs. On Debian 13: apt-get install {MAP_PACKAGES}"
+        return [checks.Warning(f"The map can't be drawn: {cause}", hint=hint, id="registry.W101")]
+    return []

@@ -2,6 +2,7 @@
 
 import re
 from collections.abc import Callable
+from pathlib import Path
 from typing import Any
 
 import pytest
@@ -14,6 +15,7 @@ from registry.exporters.landscape import question
 from registry.models import Integration, Person
 from registry.models.landscape import Wanted
 from registry.services.authoring import integrations
+from registry.services.operations import deploy_checks
 from tests.console.browsing import text
 from tests.wording import wording
 
@@ -182,6 +184,18 @@ def test_a_map_that_cannot_be_arranged_leaves_the_list(
     shown = text(by_ann.get(PAGE))
     assert wording("could-not-be-arranged-in-time") in shown
     assert wording("the-map-as-a-list-lines", 3) in shown
+
+
+def test_a_crash_is_not_reported_as_a_timeout(
+    told: Integration, by_ann: Client, monkeypatch: pytest.MonkeyPatch, tmp_path: Path
+) -> None:
+    (tmp_path / "libX11.so.6").touch()
+    monkeypatch.setenv("LD_LIBRARY_PATH", str(tmp_path))
+    page = text(by_ann.get(PAGE))
+    assert "The program that draws the map failed." in page
+    assert "too long" not in page
+    [warning] = deploy_checks.check_map()
+    assert "libX11.so.6" in warning.msg
 
 
 def test_the_map_is_saved_as_mermaid_text(told: Integration, by_ann: Client) -> None:
