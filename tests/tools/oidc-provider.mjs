@@ -18,7 +18,7 @@ const provider = new Provider(issuer, {
     post_logout_redirect_uris: [`${site}/sign-in/`],
   }],
   pkce: { required: () => true },
-  claims: { profile: ["name", "preferred_username", "groups"], email: ["email", "email_verified"] },
+  claims: { profile: ["name", "preferred_username", "groups", "hasgroups"], email: ["email", "email_verified"] },
   findAccount: (context, sub) => ({ accountId: sub, claims: () => ({ sub, ...JSON.parse(readFileSync(accounts))[sub] }) }),
   // As in a company, users aren't asked for their consent.
   async loadExistingGrant({ oidc }) {

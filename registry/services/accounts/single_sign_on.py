@@ -1,5 +1,6 @@
 """Turns what an OpenID Connect provider says about a user into an account, its access, and proof for a signature."""
 
+import logging
 from collections.abc import Iterable
 from dataclasses import dataclass
 from datetime import UTC, datetime, timedelta
@@ -16,6 +17,8 @@ from registry.services import locks
 from registry.services.accounts import links, mails, people
 from registry.services.accounts.people import Access
 from registry.services.audit import events
+
+log = logging.getLogger(__name__)
 
 EVERYONE = "*"
 MAX_CLOCK_DIFFERENCE = timedelta(seconds=10)
@@ -36,9 +39,26 @@ class Identity:
 
     @property
     def groups(self) -> list[str]:
-        """The user's groups that OIDC_GROUPS names."""
+        """The user's groups that OIDC_GROUPS names. Raises NotAllowed if the provider left them out."""
+        if self.has_too_many_groups and settings.OIDC_GROUPS.keys() - {EVERYONE}:
+            log.warning("the identity provider left out the groups of %.100r: there are too many", self.claims["sub"])
+            raise NotAllowed(
+                "Your identity provider left out your groups, because you are in too many.",
+                "Ask its administrator to send only the groups that are assigned to the registry.",
+            )
         given = (EVERYONE, *self.texts(settings.OIDC_GROUPS_CLAIM))
         return [each for each in given if each in settings.OIDC_GROUPS]
+
+    @property
+    def has_too_many_groups(self) -> bool:
+        """Whether the provider only says that there are groups, or where to fetch them, as Entra ID does above 200."""
+        claim = settings.OIDC_GROUPS_CLAIM
+        if self.texts(claim):
+            return False
+        external_claims = self.claims.get("_claim_names")
+        if isinstance(external_claims, dict) and external_claims.keys() & {claim, "groups"}:
+            return True
+        return self.claims.get("hasgroups") in (True, "true")
 
     def text(self, claim: str) -> str:
         return next(iter(self.texts(claim)), "")

@@ -96,6 +96,35 @@ def test_who_gets_no_account(provider, ann, claims):
     assert logged() == ["sign_in_failed"]
 
 
+@pytest.mark.parametrize(
+    "marker",
+    [
+        {"_claim_names": {"groups": "src1"}, "_claim_sources": {"src1": {"endpoint": "https://graph.invalid/groups"}}},
+        {"hasgroups": True},
+    ],
+    ids=["distributed claim", "hasgroups"],
+)
+def test_groups_that_the_provider_left_out_refuse_the_sign_in_and_change_nothing(provider, settings, catalog, marker):
+    settings.OIDC_GROUPS = GROUPS | {"*": []}
+    enter()
+    for subject in ("s-1", "contractor"):
+        provider.knows(subject, preferred_username=subject, **marker)
+        client = Client()
+        page = client.get(at_provider(target(client.get("/sign-in/sso/")), subject), follow=True)
+        assert "left out your groups, because you are in too many" in text(page)
+        assert not is_signed_in(client)
+    assert access() == [["approvers"], ["payments"], ["payments"], False]
+    assert not Person.objects.filter(username="contractor").exists()
+
+
+def test_missing_groups_claim_without_a_marker_means_no_groups(provider, settings, catalog):
+    settings.OIDC_GROUPS = GROUPS | {"*": []}
+    enter()
+    provider.knows("s-1")
+    assert is_signed_in(enter())
+    assert access() == [[], [], [], False]
+
+
 def test_the_same_subject_of_another_issuer_is_someone_else(provider):
     enter()
     apps.get_model("socialaccount", "SocialAccount").objects.update(provider="https://other.example")
