@@ -55,11 +55,7 @@ def submit(request: HttpRequest, slug: str) -> HttpResponse:
         return _submit_page(request, *_again(integration, draft), [], notice, status=409)
     except DomainError as refused:
         return _submit_page(request, integration, draft, [], f"{refused.message} {refused.fix}", status=409)
-    waiting = [
-        each.names
-        for each in signers(integration, review.record, review.submitted_by, review.minimums)[1:]
-        if each.people
-    ]
+    waiting = [each.names for each in signers(review, review.minimums)[1:] if each.people]
     messages.success(request, f"Submitted. Waiting for signatures: {', '.join(waiting)}. Sign as author next.")
     return redirect("review", slug)
 
@@ -93,7 +89,9 @@ def _submit_page(
     found = [_question(request, integration, each, by_path) for each in revisions.findings(draft)]
     by_severity = {each: [q for q in found if q.finding.severity == each] for each in Severity}
     base = integration.in_force
-    needed = approvals.requirement(base.record if base else None, draft.record)
+    author = signed_in(request)
+    requirement = approvals.decide_requirement(base, draft, author)
+    preview = Review(integration=integration, document=draft.document, requirement=requirement, submitted_by=author)
     context = {
         "integration": integration,
         "revision": draft,
@@ -105,8 +103,8 @@ def _submit_page(
         # The page scrolls to the first missing answer.
         "first_missing": next((each.finding.key for each in found if each.problem), "change_note" if problems else ""),
         "notice": notice,
-        "signers": signers(integration, draft.record, signed_in(request), map(Role, needed["minimums"])),
-        "needed": needed,
+        "signers": signers(preview, preview.minimums),
+        "requirement": requirement,
         "impact": across.impact_of(draft, base.record if base else None, draft.record),
         **_difference(integration, base, draft.version, draft.record),
     }
@@ -360,9 +358,10 @@ def _seats(by: Person, integration: Integration, shown: Review, rounds: list[Rev
     until = [each for each in rounds if each.revision_id == shown.revision_id and each.round <= shown.round]
     given = [sign_off for each in until for sign_off in each.sign_offs.all()]
     used = signed_names(shown)
+    shown.integration = integration
     offers = {each.role: each for each in permissions.roles_for(by, shown)}
     seats = []
-    for each in signers(integration, shown.record, shown.submitted_by, shown.minimums):
+    for each in signers(shown, shown.minimums):
         own = [sign_off for sign_off in given if sign_off.role == each.role]
         standing = tuple(sign_off for sign_off in own if sign_off.voided_at is None)
         voided = tuple(sign_off for sign_off in own if sign_off.voided_at is not None)

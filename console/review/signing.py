@@ -100,7 +100,11 @@ def _signed(
         if not offer.allowed:
             raise
         return _page(request, integration, shown, offer, carried=carried, refused=refused, status=403)
-    after = Review.objects.select_related("revision").get(pk=shown.pk)
+    after = Review.objects.select_related("revision").filter(pk=shown.pk).first()
+    if after is None:
+        # An external user approved the change that removes their team, and no longer sees the integration.
+        messages.success(request, "Signed. The version is approved and served from now on.")
+        return redirect("home")
     if not after.is_open:
         messages.success(request, f"Signed. Version {after.revision.version} is approved and served from now on.")
     elif carried:

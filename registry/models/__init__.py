@@ -31,7 +31,7 @@ from .pages import Page, counted, keyset, keyset_sought, keyset_values
 from .people import Membership, Person, Team, granted
 from .redrives import RedriveAttempt, RedriveItem, RedriveJob
 from .releases import Release, ReleaseCounter
-from .reviews import ALL_FIVE, MEANINGS, ROLE_SECTIONS, Review, Role, SignOff
+from .reviews import ALL_FIVE, MEANINGS, ROLE_SECTIONS, SIDES, Review, Role, SignOff
 from .revisions import Contribution, Revision
 from .rollouts import Rollout
 from .scenarios import ScenarioResult
@@ -54,6 +54,7 @@ __all__ = [
     "MEANINGS",
     "NOBODY",
     "ROLE_SECTIONS",
+    "SIDES",
     "AccessPolicy",
     "Alert",
     "ApprovalRule",

@@ -16,7 +16,6 @@ from registry.record.upgrades import FORMAT, upgrade
 
 from .approval import Delegation
 from .checks import SHA256, both_or_neither, set_exactly_when
-from .index import IndexedParty
 from .integrations import Integration
 from .people import Person, granted
 from .revisions import Contribution, Revision
@@ -32,6 +31,8 @@ class Role(models.TextChoices):
     PLATFORM = "platform", "Platform/infra"
     APPROVER = "approver", "Approver"
 
+
+SIDES = {Role.CONSUMER_LEAD: "consumer", Role.PROVIDER_LEAD: "provider"}
 
 ROLE_SECTIONS: dict[str, tuple[str, ...]] = {
     Role.AUTHOR: SECTIONS,
@@ -62,11 +63,27 @@ ALL_FIVE: dict[str, Any] = {
 _SIGNED = "SELECT count(*) FROM registry_signoff given WHERE given.review_id = {} AND given.voided_at IS NULL"
 _LACKS = "coalesce(({} -> 'minimums' ->> {})::integer, 0) > (" + _SIGNED + " AND given.role = {})"
 _HAS_SIGNED = "(" + _SIGNED + " AND {} IN (given.person_id, given.authority_id)) > 0"
-_HAS_PARTY = """ARRAY(
-    SELECT team_slug FROM registry_indexedparty party WHERE party.revision_id = {} AND party.role = {}
-) && {}::varchar[]"""
+# The rule of `Review.find_teams_to_sign`, for lists.
+_WAITS_FOR_TEAMS = """SELECT CASE WHEN asked.groups IS NULL THEN ARRAY(
+        SELECT team_slug::text FROM registry_indexedparty WHERE revision_id = asked.revision AND role = asked.side
+    ) && asked.teams ELSE (
+        SELECT bool_or(is_own AND NOT is_signed) OR bool_or(is_own) AND asked.minimum > count(*) FILTER (
+            WHERE NOT is_signed
+        ) + (SELECT count(*) FROM registry_signoff WHERE review_id = asked.id AND role = asked.role)
+        FROM (
+            SELECT team_group -> 'teams' ?| asked.teams AS is_own, team_group -> 'teams' ?| ARRAY(
+                SELECT jsonb_array_elements_text(saw -> 'teams') FROM registry_signoff
+                WHERE review_id = asked.id AND role = asked.role
+            ) AS is_signed FROM jsonb_array_elements(asked.groups) team_group
+        ) team_groups
+    ) END
+    FROM (
+        SELECT *, requirement -> 'teams' -> role AS groups, (requirement -> 'minimums' ->> role)::integer AS minimum
+        FROM (SELECT {}, {}, {}, {}::text, {}::text, {}::text[]) _ (id, revision, requirement, role, side, teams)
+    ) asked"""
 _CONCERNS = """{} = ANY(ARRAY(
     SELECT revision_id FROM registry_indexedparty WHERE team_slug = ANY({}::varchar[])
+    UNION ALL SELECT revision_id FROM registry_review unusual WHERE state = 'open' AND requirement ? 'teams'
     UNION ALL SELECT revision_id FROM registry_review own WHERE state = 'open' AND submitted_by_id = {}))"""
 _MEMBERSHIPS = """
 SELECT person_id, slug, is_lead, is_platform FROM registry_membership JOIN registry_team team ON team.id = team_id
@@ -93,8 +110,8 @@ class ReviewQuerySet(models.QuerySet["Review"]):
         names = _names(person)
         offers = [When(self._lacks(Role.AUTHOR) & Q(submitted_by=person), then=Value(Role.AUTHOR.value))]
         for role, may in (
-            (Role.CONSUMER_LEAD, _any(_leads(name, "consumer") for name in names if name.leads)),
-            (Role.PROVIDER_LEAD, _any(_leads(name, "provider") for name in names if name.leads)),
+            (Role.CONSUMER_LEAD, _any(_leads(name, Role.CONSUMER_LEAD) for name in names if name.leads)),
+            (Role.PROVIDER_LEAD, _any(_leads(name, Role.PROVIDER_LEAD) for name in names if name.leads)),
             (Role.PLATFORM, _any(_own(name) for name in names if name.is_on_platform)),
             (Role.APPROVER, _any(_approves(name, person) for name in names if name.approves)),
         ):
@@ -120,17 +137,11 @@ class ReviewQuerySet(models.QuerySet["Review"]):
 
     def waiting_for_team(self, slug: str) -> "ReviewQuerySet":
         """Select open reviews that need the signature of a lead of this team, the oldest first."""
-
-        def names(side: str) -> Exists:
-            return Exists(IndexedParty.objects.filter(revision=OuterRef("revision"), role=side, team_slug=slug))
-
-        wanted = (self._lacks(Role.CONSUMER_LEAD) & names("consumer")) | (
-            self._lacks(Role.PROVIDER_LEAD) & names("provider")
-        )
+        waits = [self._lacks(role) & _waits_for_teams(role, [slug]) for role in SIDES]
         # Starting from the team's versions avoids checking every open review.
-        own = IndexedParty.objects.filter(team_slug=slug).values("revision")
-        found = self.open().filter(wanted, revision__in=own).select_related("integration", "submitted_by")
-        return found.defer("document", "integration__search_text").order_by("submitted_at", "id")
+        concerns_team = condition(_CONCERNS, "revision", [slug], 0)
+        reviews = self.open().filter(concerns_team, operator.or_(*waits)).select_related("integration", "submitted_by")
+        return reviews.defer("document", "integration__search_text").order_by("submitted_at", "id")
 
     @staticmethod
     def _lacks(role: Role) -> Q:
@@ -203,8 +214,13 @@ def _own(name: _Name) -> Q:
     return Q() if name.is_own else ~Q(submitted_by=name.person) & ~_has_signed(name.person)
 
 
-def _leads(name: _Name, side: str) -> Q:
-    return condition(_HAS_PARTY, "revision", Value(side), sorted(name.leads)) & _own(name)
+def _leads(name: _Name, role: Role) -> Q:
+    return _waits_for_teams(role, sorted(name.leads)) & _own(name)
+
+
+def _waits_for_teams(role: Role, teams: list[str]) -> Q:
+    """Return the condition that a lead of one of these teams can give the role's next signature."""
+    return condition(_WAITS_FOR_TEAMS, "pk", "revision", "requirement", Value(role.value), Value(SIDES[role]), teams)
 
 
 def _approves(name: _Name, person: Person) -> Q:
@@ -257,6 +273,9 @@ class Review(models.Model):
     changed_fields = models.PositiveIntegerField(null=True)
     is_breaking = models.BooleanField(null=True)
     requirement = models.JSONField(default=all_five)
+    """The `rule`, its `minimums` by role, and `threads_block`. If other teams sign than the record names, `teams` has a
+    list of groups for each lead's role. Each group needs the signature of a lead of one of its `teams`.
+    """
     state = models.CharField(max_length=20, choices=State, default=State.OPEN)
     submitted_by = models.ForeignKey(Person, on_delete=models.PROTECT, related_name="+")
     submitted_at = models.DateTimeField()
@@ -296,6 +315,11 @@ class Review(models.Model):
             ),
             models.Index(fields=("ended_at", "id"), condition=Q(state="approved"), name="review_approved_lately"),
             models.Index(fields=("content_hash",), name="review_by_hash"),
+            models.Index(
+                fields=("revision",),
+                condition=Q(state="open", requirement__has_key="teams"),
+                name="review_open_with_other_teams",
+            ),
         )
 
     def __str__(self) -> str:
@@ -322,6 +346,18 @@ class Review(models.Model):
         given = Counter(each.role for each in self.sign_offs.all() if each.voided_at is None)
         missing = {role: wanted - given[role.value] for role, wanted in self.minimums.items()}
         return {role: count for role, count in missing.items() if count > 0}
+
+    def find_teams_to_sign(self, role: Role) -> set[str]:
+        """Return the teams whose leads can give the next signature in a lead's role."""
+        if "teams" not in self.requirement:
+            parties = self.document.get("parties", ())
+            return {party["team"] for party in parties if party.get("role") == SIDES[role] and party.get("team")}
+        groups = [set(group["teams"]) for group in self.requirement["teams"][role]]
+        sign_offs = [sign_off for sign_off in self.sign_offs.all() if sign_off.role == role] if self.pk else []
+        signed_teams = {team for sign_off in sign_offs for team in sign_off.saw.get("teams", ())}
+        unsigned_groups = [group for group in groups if group.isdisjoint(signed_teams)]
+        has_spare_signature = self.minimums[role] > len(sign_offs) + len(unsigned_groups)
+        return set().union(*(groups if has_spare_signature else unsigned_groups))
 
     @property
     def record(self) -> DesignRecord:

@@ -7,8 +7,9 @@ from django.utils import timezone
 
 from registry import scoping
 from registry.models import (
+    SIDES,
     Delegation,
-    IndexedParty,
+    Description,
     Membership,
     Person,
     Review,
@@ -18,8 +19,6 @@ from registry.models import (
 )
 
 from .rights import contributions_since_approval, holds
-
-SIDES = {Role.CONSUMER_LEAD: "consumer", Role.PROVIDER_LEAD: "provider"}
 
 
 @dataclass(frozen=True, slots=True)
@@ -34,6 +33,8 @@ class RoleOffer:
     delegation: Delegation | None = None
     carries: SignOff | None = None
     """The user's earlier signature that can be carried over, because the role's sections are unchanged."""
+    teams: tuple[str, ...] = ()
+    """In a lead's role, the teams for which the signature is given."""
 
 
 def may_request_changes(person: Person, review: Review, offers: list[RoleOffer] | None = None) -> bool:
@@ -85,7 +86,6 @@ class _Eligibility:
         self.names = [person, *(each.holder for each in self.delegations.values())]
         mine = Membership.objects.filter(person__in=self.names).select_related("team")
         self.memberships = list(mine)
-        self.parties = list(IndexedParty.objects.filter(revision_id=review.revision_id))
 
     def offer(self, role: Role, wanted: int) -> RoleOffer:
         reason = self._reason_against_signing(role, wanted)
@@ -95,7 +95,8 @@ class _Eligibility:
         for name in self.names:
             reason = self._reason_against(role, name)
             if not reason:
-                return RoleOffer(role, True, "", name, self.delegations.get(name.pk), self._carries(role, name))
+                delegation, teams = self.delegations.get(name.pk), self._list_led_teams(role, name)
+                return RoleOffer(role, True, "", name, delegation, self._carries(role, name), teams)
             refusals.append(reason)
         return RoleOffer(role, False, refusals[0])
 
@@ -130,7 +131,7 @@ class _Eligibility:
 
     def _against_role(self, role: Role, name: Person) -> str:
         if role in SIDES:
-            return self._against_leading(SIDES[role], name)
+            return self._against_leading(role, name)
         if role == Role.PLATFORM:
             return "" if self._is_on_platform(name) else "Only members of a platform team can sign this."
         return self._against_approving(name)
@@ -155,12 +156,18 @@ class _Eligibility:
     def _memberships(self, name: Person) -> list[Membership]:
         return [each for each in self.memberships if each.person_id == name.pk]
 
-    def _against_leading(self, side: str, name: Person) -> str:
-        teams = {party.team_slug for party in self.parties if party.role == side and party.team_slug}
-        if any(each.is_lead and each.team.slug in teams for each in self._memberships(name)):
+    def _list_led_teams(self, role: Role, name: Person) -> tuple[str, ...]:
+        """Return the teams that this user leads, of those that can give the role's next signature."""
+        if role not in SIDES:
+            return ()
+        led_teams = {membership.team.slug for membership in self._memberships(name) if membership.is_lead}
+        return tuple(sorted(led_teams & self.review.find_teams_to_sign(role)))
+
+    def _against_leading(self, role: Role, name: Person) -> str:
+        if self._list_led_teams(role, name):
             return ""
-        named = ", ".join(sorted(teams)) or "no team is named"
-        return f"Only a lead of the {side}'s team signs this ({named})."
+        named = ", ".join(sorted(self.review.find_teams_to_sign(role))) or "no team is named"
+        return f"Only a lead of the {SIDES[role]}'s team signs this ({named})."
 
     def _against_approving(self, name: Person) -> str:
         if not holds(name, "approve_revision"):
@@ -175,10 +182,14 @@ class _Eligibility:
         return ""
 
     def _carries(self, role: Role, name: Person) -> SignOff | None:
-        """Return the user's latest signature in this role in an earlier round, if the role's sections are unchanged."""
+        """Return the user's latest signature in this role in an earlier round, if neither the role's sections nor an
+        API description changed since.
+        """
         earlier = SignOff.objects.filter(review__revision=self.review.revision_id, role=role, person=self.person)
         found = earlier.exclude(review=self.review).filter(authority=name).order_by("-review__round", "-id").first()
         if found is None or not found.section_hashes:
+            return None
+        if Description.objects.filter(revision=self.review.revision_id, saved_at__gt=found.signed_at).exists():
             return None
         now = self.review.section_hashes
         return found if all(now.get(section) == was for section, was in found.section_hashes.items()) else None

@@ -1,8 +1,8 @@
 """What a rule is, where it is applied, and the list of all of them."""
 
 import inspect
-from collections.abc import Callable, Iterable, Iterator
-from dataclasses import dataclass
+from collections.abc import Callable, Iterable, Iterator, Mapping
+from dataclasses import dataclass, field
 from typing import Any, Generic, TypeVar
 
 from ..definitions.schemas import bounded
@@ -26,6 +26,8 @@ class Catalog:
     systems: frozenset[str] = frozenset()
     teams: frozenset[str] = frozenset()
     environments: frozenset[str] = frozenset()
+    owners: Mapping[str, str] = field(default_factory=dict, hash=False)
+    """The team of each system that has one."""
 
 
 @dataclass(frozen=True, slots=True)

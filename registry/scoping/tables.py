@@ -20,6 +20,10 @@ _OWN = """
     JOIN public.registry_revision revision ON revision.id = party.revision_id
     JOIN public.registry_integration integration ON integration.id = revision.integration_id
     WHERE membership.person_id = {person} AND revision.id IN (integration.current_id, integration.in_force_id)
+    UNION ALL SELECT integration_id FROM public.registry_review, public.registry_membership membership
+    JOIN public.registry_team team ON team.id = membership.team_id
+    WHERE state = 'open' AND requirement ? 'teams' AND membership.person_id = {person}
+    AND jsonb_path_query_array(requirement, '$.teams.*.teams[*]') ? team.slug
     UNION ALL SELECT id FROM public.registry_integration WHERE owner_id = {person}
     UNION ALL SELECT id FROM public.registry_integration WHERE created_by_id = {person} AND in_force_id IS NULL
 """
@@ -105,8 +109,8 @@ SHARED = frozenset(
 
 
 def own_integrations(person: Person) -> RawSQL:
-    """Select the ids of the integrations that one of the user's teams is party to, that the user owns, or that the user
-    created and that are not approved yet.
+    """Select the ids of the integrations that one of the user's teams is party to or is asked to sign, that the user
+    owns, or that the user created and that are not approved yet.
     """
     return RawSQL(_OWN.format(person=int(person.pk)), ())  # noqa: S611
 

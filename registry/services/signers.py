@@ -1,14 +1,23 @@
 """Determines who can sign each role of a review, before and during the review."""
 
-from collections.abc import Iterable
-from dataclasses import dataclass
+from collections.abc import Collection, Iterable
+from dataclasses import dataclass, replace
+from typing import Any
 
 from django.db.models import Q
 from django.utils import timezone
 
 from registry import permissions
-from registry.models import MEANINGS, ROLE_SECTIONS, Delegation, Integration, Membership, Person, Review, Role, granted
-from registry.record import DesignRecord
+from registry.models import MEANINGS, ROLE_SECTIONS, SIDES, Delegation, Membership, Person, Review, Role, granted
+
+
+@dataclass(frozen=True, slots=True)
+class TeamGroup:
+    """Teams of which one lead has to sign, the reason, and the names of the leads."""
+
+    teams: list[str]
+    reason: str
+    leads: str
 
 
 @dataclass(frozen=True, slots=True)
@@ -18,6 +27,8 @@ class Signers:
     role: Role
     people: tuple[Person, ...]
     gap: str = ""
+    groups: tuple[TeamGroup, ...] = ()
+    """The teams that sign, if they differ from those that the record names."""
 
     @property
     def meaning(self) -> str:
@@ -35,14 +46,13 @@ class Signers:
         return ", ".join(each.name for each in self.people)
 
 
-def signers(integration: Integration, record: DesignRecord, author: Person, roles: Iterable[Role]) -> list[Signers]:
-    """Return who can sign each of these roles, in their order. `author` is the user who submits, and can't sign other
-    roles.
-    """
-    teams = {side: {each.team for each in record.parties if each.role == side and each.team} for side in _SIDES}
-    memberships = Membership.objects.filter(
-        Q(is_lead=True, team__slug__in=set().union(*teams.values())) | Q(team__is_platform=True)
-    )
+def signers(review: Review, roles: Iterable[Role]) -> list[Signers]:
+    """Return who can sign each of these roles, in their order. The review may be an unsaved preview."""
+    integration, author = review.integration, review.submitted_by
+    teams = {role: review.find_teams_to_sign(role) for role in SIDES if role in review.minimums}
+    groups = review.requirement.get("teams", {})
+    all_teams = set().union(*teams.values(), *(group["teams"] for role in groups for group in groups[role]))
+    memberships = Membership.objects.filter(Q(is_lead=True, team__slug__in=all_teams) | Q(team__is_platform=True))
     members = [each for each in memberships.select_related("person", "team") if _may_sign(each.person, author)]
     platform = (each.person for each in members if each.team.is_platform)
     wrote = permissions.contributions_since_approval(integration).values("person")
@@ -50,8 +60,7 @@ def signers(integration: Integration, record: DesignRecord, author: Person, role
     approvers = approvers.exclude(pk__in=wrote).exclude(pk=author.pk).distinct().order_by("username")
     found = {
         Role.AUTHOR: Signers(Role.AUTHOR, (author,)),
-        Role.CONSUMER_LEAD: _of_side(Role.CONSUMER_LEAD, "consumer", teams["consumer"], members),
-        Role.PROVIDER_LEAD: _of_side(Role.PROVIDER_LEAD, "provider", teams["provider"], members),
+        **{role: _of_side(role, teams[role], groups.get(role, ()), members) for role in teams},
         Role.PLATFORM: _found(
             Role.PLATFORM, platform, "No platform team has members, or the author is its only member."
         ),
@@ -75,18 +84,23 @@ def deputies(people: Iterable[Person]) -> dict[int, Person]:
     return {each.holder_id: each.delegate for each in given.select_related("delegate")}
 
 
-_SIDES = ("consumer", "provider")
-
-
 def _may_sign(person: Person, author: Person) -> bool:
     return person.is_active and person.pk != author.pk
 
 
-def _of_side(role: Role, side: str, teams: set[str], members: Iterable[Membership]) -> Signers:
-    if not teams:
-        return Signers(role, (), f"The record names no team for the {side}.")
-    leads = (each.person for each in members if each.is_lead and each.team.slug in teams)
-    return _found(role, leads, f"No one leads {', '.join(sorted(teams))}, or only the author does.")
+def _of_side(role: Role, teams: set[str], groups: Iterable[dict[str, Any]], members: list[Membership]) -> Signers:
+    gap = f"The record names no team for the {SIDES[role]}."
+    if teams:
+        gap = f"No one leads {', '.join(sorted(teams))}, or only the author does."
+    team_groups = []
+    for group in groups:
+        names = ", ".join(lead.name for lead in _list_leads(group["teams"], members))
+        team_groups.append(TeamGroup(group["teams"], group["reason"], names))
+    return replace(_found(role, _list_leads(teams, members), gap), groups=tuple(team_groups))
+
+
+def _list_leads(teams: Collection[str], members: list[Membership]) -> list[Person]:
+    return list(dict.fromkeys(member.person for member in members if member.is_lead and member.team.slug in teams))
 
 
 def _found(role: Role, people: Iterable[Person], gap: str) -> Signers:

@@ -47,6 +47,7 @@ CATALOG = Catalog(
     systems=frozenset(each["slug"] for each in TOLD["systems"]),
     teams=frozenset(each["slug"] for each in TOLD["teams"]),
     environments=frozenset(each["slug"] for each in TOLD["environments"]),
+    owners={system["slug"]: system["team"] for system in TOLD["systems"] if system.get("team")},
 )
 
 

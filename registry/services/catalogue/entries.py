@@ -204,8 +204,10 @@ def names_in(record: DesignRecord) -> Catalog:
     """Return the systems and teams of a record that exist in the catalog, and all environments."""
     systems = {each.system for each in record.parties if each.system}
     teams = {each.team for each in record.parties if each.team}
+    owners = dict(System.objects.filter(slug__in=systems).values_list("slug", "team__slug"))
     return Catalog(
-        systems=frozenset(System.objects.filter(slug__in=systems).values_list("slug", flat=True)),
+        systems=frozenset(owners),
+        owners={system: team for system, team in owners.items() if team},
         teams=frozenset(Team.objects.filter(slug__in=teams).values_list("slug", flat=True)),
         environments=frozenset(Environment.objects.values_list("slug", flat=True)),
     )

@@ -276,7 +276,7 @@ def mark_read(person: Person, keys: Iterable[int] | None = None) -> int:
 def asked(review: Review) -> list[Person]:
     """Return all users who may sign a role with missing signatures, and their delegates."""
     lacking = review.lacking()
-    found = signers(review.integration, review.record, review.submitted_by, lacking)
+    found = signers(review, lacking)
     used = signed_names(review)
     people = [person for each in found for person in each.people if person.pk not in used]
     return list({person.pk: person for person in [*people, *deputies(people).values()]}.values())

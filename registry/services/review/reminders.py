@@ -8,7 +8,7 @@ from django.db import transaction
 from django.db.models import Q
 from django.utils import timezone
 
-from registry.models import IndexedParty, Integration, Nudge, Person, Review, Role, granted
+from registry.models import SIDES, Integration, Nudge, Person, Review, Role, granted
 from registry.services import locks
 from registry.services.audit import events
 from registry.services.notifications import notices
@@ -60,11 +60,8 @@ def _others(review: Review) -> Iterator[Person]:
     author.
     """
     lacking = review.lacking()
-    sides = {Role.CONSUMER_LEAD: "consumer", Role.PROVIDER_LEAD: "provider"}
-    parties = IndexedParty.objects.filter(
-        revision=review.revision_id, role__in=[side for role, side in sides.items() if role in lacking]
-    ).exclude(team_slug="")
-    concerned = Q(pk=review.submitted_by_id) | Q(memberships__team__slug__in=parties.values("team_slug"))
+    teams = {team for role in SIDES if role in lacking for team in review.find_teams_to_sign(role)}
+    concerned = Q(pk=review.submitted_by_id) | Q(memberships__team__slug__in=teams)
     if Role.PLATFORM in lacking:
         concerned |= Q(memberships__team__is_platform=True)
     if Role.APPROVER in lacking:

@@ -228,6 +228,7 @@ def _signed(
     carried: bool,
 ) -> SignOff:
     role, earlier = offer.role, offer.carries if carried else None
+    teams = {"teams": list(offer.teams)} if offer.teams else {}
     sign_off = SignOff(
         review=review,
         role=role,
@@ -242,7 +243,7 @@ def _signed(
         content_hash=review.content_hash,
         section_hashes={section: review.section_hashes[section] for section in ROLE_SECTIONS[role]},
         # Inside `saw`, so that earlier releases of the registry can verify the signature too.
-        saw=_saw(integration, review) | {"authentication": proof},
+        saw=_saw(integration, review) | {"authentication": proof} | teams,
         signed_at=at,
     )
     signature = signing.sign(sign_off.signed_bytes)

@@ -67,7 +67,7 @@ def submit(
         findings=[_told(finding) for finding in found],
         justifications=reasons,
         **_size(integration.in_force, held),
-        requirement=approvals.requirement(integration.in_force.record if integration.in_force else None, held.record),
+        requirement=approvals.decide_requirement(integration.in_force, held, by),
         submitted_by=by,
         submitted_at=now,
         due_at=now + REVIEW_TIME,

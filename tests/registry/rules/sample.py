@@ -13,6 +13,7 @@ CATALOG = Catalog(
     systems=frozenset({"order-service", "payment-service"}),
     teams=frozenset({"checkout", "payments"}),
     environments=frozenset({"production", "staging"}),
+    owners={"order-service": "checkout", "payment-service": "payments"},
 )
 SCHEMA = {"type": "object", "required": ["orderId"], "properties": {"orderId": {"type": "string"}}}
 ENVELOPE = {

@@ -1397,6 +1397,23 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
         ],
     ),
     (
+        {"parties.0.team": "payments", "parties.1.team": "checkout"},
+        [
+            (
+                "team-not-owner",
+                "parties[order-service].team",
+                "order-service belongs to checkout, not payments. A lead of checkout signs for it.",
+                "Write checkout, or ask an administrator to correct the catalogue.",
+            ),
+            (
+                "team-not-owner",
+                "parties[payment-service].team",
+                "payment-service belongs to payments, not checkout. A lead of payments signs for it.",
+                "Write payments, or ask an administrator to correct the catalogue.",
+            ),
+        ],
+    ),
+    (
         {"contracts.0.base_urls.0.environment": "prod"},
         [
             (

@@ -1,0 +1,155 @@
+"""The author of a change chooses neither its approval rule nor the teams that sign it."""
+
+import pytest
+from django.test import Client
+
+from registry import permissions
+from registry.errors import NotAllowed
+from registry.models import Integration, Membership, Notice, Review, Role, System
+from registry.services.authoring import revisions
+from registry.services.catalogue import entries
+from registry.services.review import approvals, reviews, submitting
+from tests import landscape
+
+ALL_FIVE = dict.fromkeys(Role.values, 1)
+CONSUMER, PROVIDER = landscape.DOCUMENT["parties"]
+TREASURY = {"role": "provider", "system": "ledger", "team": "treasury", "contact": "treasury@example.com"}
+REVIEW_PAGE = "/integrations/orders-to-payments/review/"
+
+
+@pytest.fixture
+def tess(catalog, ada):
+    """The lead of the team treasury, which owns the system ledger."""
+    lead = landscape.person("tess", "Tess Trent")
+    team = entries.save_team(slug="treasury", name="Treasury", leads=[lead], by=ada)
+    entries.save_system(slug="ledger", name="Ledger", team=team, by=ada)
+    return lead
+
+
+def submit(author, **sections):
+    integration = Integration.objects.get()
+    draft = integration.current if integration.in_force is None else revisions.start_draft(integration, by=author)
+    draft = revisions.save(draft, draft.document | sections, by=author, if_match=draft.etag)
+    justifications = {finding.key: "Agreed." for finding in revisions.findings(draft)}
+    return submitting.submit(draft, by=author, if_match=draft.etag, change_note="Change", justifications=justifications)
+
+
+def sign_as(review, role, signer):
+    return reviews.sign(review, role=role, by=signer, password=signer.username, seen_hash=review.content_hash)
+
+
+def find_waiting(review, *people):
+    """Return the usernames of those who can sign now, and check that their inboxes agree."""
+    review = Review.objects.get(pk=review.pk)
+    allowed = [person for person in people if any(offer.allowed for offer in permissions.roles_for(person, review))]
+    assert [person for person in people if Review.objects.waiting_for(person)] == allowed
+    return [person.username for person in allowed]
+
+
+def give_payments_to_treasury():
+    System.objects.filter(slug="payment-service").update(team=System.objects.get(slug="ledger").team)
+
+
+@pytest.mark.parametrize(
+    ("condition", "change"),
+    [
+        ({"criticalities": ["medium"]}, {"criticality": "medium"}),
+        ({"types": ["bidirectional"]}, {"type": "bidirectional"}),
+    ],
+    ids=["criticality", "type"],
+)
+def test_change_that_selects_a_lighter_rule_needs_the_signatures_of_the_old_one(approved, ann, ada, condition, change):
+    minimums = {"author": 1, "approver": 2}
+    approvals.save_rule(name="Light", weight=10, minimums=minimums, threads_block=False, by=ada, **condition)
+    draft = revisions.start_draft(approved, by=ann)
+    draft = revisions.save_section(draft, "overview", draft.document["overview"] | change, by=ann, if_match=draft.etag)
+    assert approvals.decide_requirement(approved.in_force, draft, ann) == {
+        "rule": "Light",
+        "previous_rule": "",
+        "minimums": ALL_FIVE | {"approver": 2},
+        "threads_block": True,
+    }
+
+
+def test_owner_in_the_catalogue_signs_instead_of_the_named_team(draft, ann, paul, tess):
+    give_payments_to_treasury()
+    review = submit(ann)
+    assert "team-not-owner" in [finding["code"] for finding in review.findings]
+    assert find_waiting(review, paul, tess) == ["tess"]
+    assert list(Review.objects.waiting_for_team("treasury")) == [review]
+    assert not Review.objects.waiting_for_team("payments")
+    assert Notice.objects.filter(person=tess).exists() and not Notice.objects.filter(person=paul).exists()
+    with pytest.raises(NotAllowed, match=r"Only a lead of the provider's team signs this \(treasury\)"):
+        sign_as(review, "provider_lead", paul)
+    assert sign_as(review, "provider_lead", tess).saw["teams"] == ["treasury"]
+
+
+def test_removed_team_and_its_successor_both_sign(approved, ann, ada, paul, tess, sign, client):
+    second_lead = landscape.person("tom", "Tom Trent")
+    Membership.objects.create(team=System.objects.get(slug="ledger").team, person=second_lead, is_lead=True)
+    give_payments_to_treasury()
+    review = submit(ann, parties=[CONSUMER, PROVIDER | {"team": "treasury"}])
+    assert review.minimums == ALL_FIVE | {"provider_lead": 2}
+    assert find_waiting(review, paul, tess, second_lead) == ["paul", "tess", "tom"]
+    sign(review, "author", "consumer_lead", "platform", "approver")
+    sign_as(review, "provider_lead", tess)
+    assert find_waiting(review, paul, tess, second_lead) == ["paul"]
+    client.force_login(ann)
+    assert "<strong>payments</strong>, removed by this change: Paul Pratt" in " ".join(
+        client.get(REVIEW_PAGE).text.split()
+    )
+    sign_as(review, "provider_lead", paul)
+    assert Integration.objects.get().in_force == review.revision
+
+
+def test_added_team_cannot_sign_in_place_of_the_team_that_stays(approved, ann, paul, tess):
+    review = submit(ann, parties=[CONSUMER, PROVIDER, TREASURY])
+    sign_as(review, "provider_lead", tess)
+    assert review.lacking()[Role.PROVIDER_LEAD] == 1
+    assert find_waiting(review, paul, tess) == ["paul"]
+
+
+def test_spare_signature_can_come_from_a_team_that_has_signed(approved, ann, ada, paul, tess):
+    approvals.save_rule(name="Three", weight=10, minimums={"author": 1, "provider_lead": 3, "approver": 1}, by=ada)
+    team = System.objects.get(slug="ledger").team
+    others = [landscape.person(name, name.title()) for name in ("tom", "tim")]
+    Membership.objects.bulk_create(Membership(team=team, person=person, is_lead=True) for person in others)
+    review = submit(ann, parties=[CONSUMER, PROVIDER, TREASURY])
+    sign_as(review, "provider_lead", tess)
+    assert find_waiting(review, paul, *others) == ["paul", "tom", "tim"]
+    sign_as(review, "provider_lead", others[0])
+    assert find_waiting(review, paul, *others) == ["paul"]
+
+
+def test_lead_of_the_removed_team_and_its_successor_signs_once(approved, ann, paul, tess):
+    Membership.objects.filter(person=tess).update(person=paul)
+    give_payments_to_treasury()
+    assert submit(ann, parties=[CONSUMER, PROVIDER | {"team": "treasury"}]).minimums == ALL_FIVE
+
+
+def test_removed_team_without_a_lead_is_named_and_does_not_block(approved, ann, paul, tess, client):
+    Membership.objects.filter(person=paul).delete()
+    give_payments_to_treasury()
+    assert submit(ann, parties=[CONSUMER, PROVIDER | {"team": "treasury"}]).minimums == ALL_FIVE
+    client.force_login(ann)
+    assert "not asked because no lead can sign: payments." in client.get(REVIEW_PAGE).text
+
+
+@pytest.mark.parametrize("role_of_team", ["owner", "removed"])
+def test_external_lead_who_is_asked_can_give_the_last_signature(approved, ann, paul, tess, sign, role_of_team):
+    give_payments_to_treasury()
+    if role_of_team == "owner":
+        signer, review = tess, submit(ann, sla={"support_hours": "24/7"})
+    else:
+        signer, review = paul, submit(ann, parties=[CONSUMER, PROVIDER | {"team": "treasury"}])
+        sign_as(review, "provider_lead", tess)
+    sign(review, "author", "consumer_lead", "platform", "approver")
+    signer.is_external = True
+    signer.save()
+    client = Client()
+    client.force_login(signer)
+    assert client.get(REVIEW_PAGE).status_code == 200
+    form = {"review": review.pk, "seen": review.content_hash, "password": signer.username}
+    page = client.post(f"{REVIEW_PAGE}sign/provider_lead/", form, follow=True)
+    assert "is approved and served from now on" in page.text
+    assert Integration.objects.get().in_force == review.revision
