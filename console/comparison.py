@@ -7,7 +7,7 @@ from typing import Any
 
 from console.changes import Cells, Marker
 from console.changes.html import plain
-from registry.diff import Change, Consequence, breaks, compare, weigh
+from registry.diff import Change, Consequence, breaks, compare, list_not_compared, weigh
 from registry.diff.changes import fields_of
 from registry.record import SECTIONS, DesignRecord, labels, pointers
 from registry.record.base import Part
@@ -28,6 +28,7 @@ class Row:
     name: str
     breaks: bool
     cells: Cells
+    is_compared: bool
 
     @property
     def sign(self) -> str:
@@ -165,8 +166,11 @@ def _parent(change: Change) -> str:
 
 def _group(path: str, changes: Sequence[Change], after: DesignRecord, breaking: set[int], marker: Marker) -> Group:
     above = changes[0].label.split(" › ")[1:-1]
-    rows = tuple(Row(each, each.label.split(" › ")[-1], id(each) in breaking, marker.cells(each)) for each in changes)
-    return Group(" › ".join(above), rows, tuple(_unchanged(path, {each.path for each in changes}, after)))
+    rows = []
+    for change in changes:
+        name = change.label.split(" › ")[-1]
+        rows.append(Row(change, name, id(change) in breaking, marker.cells(change), not list_not_compared(change)))
+    return Group(" › ".join(above), tuple(rows), tuple(_unchanged(path, {each.path for each in changes}, after)))
 
 
 def _unchanged(path: str, changed: set[str], record: DesignRecord) -> Iterator[tuple[str, str]]:

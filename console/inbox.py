@@ -25,7 +25,7 @@ MAX_SHOWN = 20
 MAX_RECENT = 5
 MAX_BURNING = 5
 OF_REVIEW = ("version", "due_at", "integration__name", "integration__slug")
-SIZE = ("change_note", "changed_fields", "is_breaking", "revision__based_on")
+SIZE = ("change_note", "changed_fields", "is_breaking", "is_fully_compared", "revision__based_on")
 OF_REVISION = ("revision__major", "revision__minor", "revision__integration__name", "revision__integration__slug")
 OF_VISIT = ("at", *OF_REVISION, "review__version", "review__state")
 OF_OVERRIDE = ("integration__name", "integration__slug", "environment__name")
@@ -148,7 +148,11 @@ def _signatures(reviews: Iterable[Any]) -> Iterator[Task]:
         size = "First version"
         if each.revision__based_on and each.changed_fields is not None:
             size = f"{counted(each.changed_fields, 'field')} changed"
-        breaking = ", breaking" if each.is_breaking and each.revision__based_on else ""
+        verdict = ""
+        if each.is_breaking and each.revision__based_on:
+            verdict = ", breaking"
+        elif each.is_fully_compared is False:
+            verdict = ", not fully compared"
         yield Task(
             LATE if each.due_at < now else DUE,
             each.due_at,
@@ -156,7 +160,7 @@ def _signatures(reviews: Iterable[Any]) -> Iterator[Task]:
             "edit",
             each.integration__name,
             each.version,
-            f"{size}{breaking}. " + ": ".join(filter(None, (each.author, each.change_note))),
+            f"{size}{verdict}. " + ": ".join(filter(None, (each.author, each.change_note))),
             reverse("review", args=[each.integration__slug]),
             "Sign",
         )

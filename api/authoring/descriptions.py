@@ -20,7 +20,7 @@ from api.shapes import Shape
 from registry import permissions
 from registry.importers import Folder
 from registry.models import Description, Revision
-from registry.services.authoring import description_updates, descriptions, readiness, uploads
+from registry.services.authoring import description_updates, descriptions, uploads, verdicts
 
 VERSION = query("version", "A version such as 1.0, `draft` or `in-force`. Default: the newest")
 
@@ -52,7 +52,11 @@ class ApiDescriptions(Shape):
     version: str
     """The version."""
     breaking_changes: list[str]
-    """For a version that is not approved yet: what can break consumers of the one in force."""
+    """For a version that is not approved yet: what can break consumers of the one in force. Includes
+    `not_compared`.
+    """
+    not_compared: list[str]
+    """The changes whose effect is unknown."""
     items: list[ApiDescription]
     """The descriptions, by name."""
 
@@ -151,5 +155,8 @@ def _listed(revision: Revision) -> ApiDescriptions:
         )
         for each in Description.objects.of(revision)
     ]
-    breaking = [] if revision.approved_at else readiness.breaking_changes(revision)
-    return ApiDescriptions(version=revision.version, breaking_changes=breaking, items=items)
+    verdict = verdicts.Verdict() if revision.approved_at else verdicts.judge_draft(revision)
+    not_compared = [f"Not compared: {sentence}" for sentence in verdict.not_compared]
+    # Released clients only read `breaking_changes`, and must not take an unknown effect for a harmless one.
+    breaking = verdict.breaking + not_compared
+    return ApiDescriptions(version=revision.version, breaking_changes=breaking, not_compared=not_compared, items=items)

@@ -14,9 +14,8 @@ from api.endpoints import Endpoint, said
 from api.openapi_decorators import described
 from api.shapes import Shape, Text
 from registry import permissions
-from registry.diff import compare, is_breaking
 from registry.models import version_of
-from registry.services.authoring import plans
+from registry.services.authoring import plans, verdicts
 from registry.services.review import applying
 
 MAX_FILES = 500
@@ -81,7 +80,9 @@ class PlanStep(Shape):
     submits: bool
     """Whether a review is opened."""
     breaking: bool
-    """Whether the file can break consumers of the version in force."""
+    """Whether the file can break consumers of the version in force. Also true if changes were not compared."""
+    verdict: Literal["breaking", "not_compared", "harmless"]
+    """`not_compared` means that nothing is known to break, but the effect of some changes is unknown."""
     obstacles: list[str]
     """Why the file can't be applied."""
     findings: list[FileFinding]
@@ -140,14 +141,20 @@ def _shape(step: plans.Step) -> PlanStep:
     ]
     old = version_of(step.current) if step.current else None
     in_force = step.current.integration.in_force if step.current else None
+    verdict, difference = verdicts.Verdict(), None
+    if step.file:
+        record = step.file.record
+        verdict = verdicts.judge_records(in_force and in_force.record, record)
+        difference = records.difference_shape(old, record, "file", verdicts.judge_records(old and old.record, record))
     return PlanStep(
         path=step.path,
         slug=step.slug,
         state=step.state,
         action=step.action,
         submits=step.submits,
-        breaking=bool(in_force and step.file and is_breaking(compare(in_force.record, step.file.record))),
+        breaking=verdict.name != "harmless",
+        verdict=verdict.name,
         obstacles=step.obstacles,
         findings=findings,
-        difference=records.difference_shape(old, step.file.record, "file") if step.file else None,
+        difference=difference,
     )

@@ -21,7 +21,7 @@ from registry.diff import breaks, compare, weigh
 from registry.models import NOBODY, Integration, Review, Revision, Version, find_version, keyset
 from registry.record import DesignRecord
 from registry.record.upgrades import upgrade
-from registry.services.authoring import integrations, revisions
+from registry.services.authoring import integrations, revisions, verdicts
 from registry.services.review import submitting
 
 ORDERS = {
@@ -299,7 +299,7 @@ class Diff(Endpoint):
             raise Http404
         old = named(owner, wanted["from"]) if wanted["from"] else find_version(owner, "in-force")
         new = named(owner, wanted["to"] or owner.current.version)
-        return said(difference_shape(old, new.record, new.number))
+        return said(difference_shape(old, new.record, new.number, verdicts.judge(old, new)))
 
 
 class ReviewList(Endpoint):
@@ -393,7 +393,9 @@ def revision_shape(slug: str, row: Revision) -> record_shapes.Revision:
     )
 
 
-def difference_shape(old: Version | None, after: DesignRecord, number: str) -> record_shapes.Difference:
+def difference_shape(
+    old: Version | None, after: DesignRecord, number: str, verdict: verdicts.Verdict
+) -> record_shapes.Difference:
     before = old.record if old else None
     changes = compare(before, after)
     told = [
@@ -410,7 +412,9 @@ def difference_shape(old: Version | None, after: DesignRecord, number: str) -> r
         {
             "from": old and old.number,
             "to": number,
-            "breaking": any(each["breaking"] for each in told),
+            "breaking": verdict.name != "harmless",
+            "verdict": verdict.name,
+            "not_compared": verdict.not_compared,
             "consequences": weighed,
             "changes": told,
         }

@@ -319,7 +319,11 @@ class Difference(Shape):
     new: str = Field(alias="to")
     """The newer version."""
     breaking: bool
-    """Whether the change can break existing clients."""
+    """Whether the change can break existing clients. Also true if changes were not compared."""
+    verdict: Literal["breaking", "not_compared", "harmless"]
+    """`not_compared` means that nothing is known to break, but the effect of some changes is unknown."""
+    not_compared: list[str]
+    """The changes whose effect is unknown."""
     consequences: list[Consequence]
     """The effects, in words and numbers."""
     changes: list[FieldChange]

@@ -10,6 +10,7 @@ from console.comparison import MAX_CHANGES, compared
 from console.people import signed_in
 from registry.models import Version, version_of
 from registry.record import SECTIONS
+from registry.services.authoring import verdicts
 
 VIEWS = ("inline", "side")
 YEAR_SECONDS = 31_536_000
@@ -35,6 +36,7 @@ def difference(request: HttpRequest, slug: str) -> HttpResponse:
         "old": old,
         "new": new,
         "comparison": comparison,
+        "verdict": verdicts.judge(old, new),
         "view": view,
         "diff_url": f"?{urlencode(sides)}",
         "first": (comparison.page - 1) * MAX_CHANGES + 1,

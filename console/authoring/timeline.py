@@ -7,8 +7,9 @@ from datetime import datetime
 
 from django.db.models import Count, Max, Min
 
-from registry.diff import breaks, compare
-from registry.models import Integration, Release, Review, Revision, SignOff
+from registry.diff import compare
+from registry.models import Integration, Release, Review, Revision, SignOff, version_of
+from registry.services.authoring import verdicts
 
 UNREAD = ("document", "section_hashes", "findings", "justifications", "requirement")
 """Fields of a review that its history does not need."""
@@ -19,7 +20,7 @@ class Size:
     """The size of the difference from the previous revision."""
 
     fields: int
-    is_breaking: bool
+    verdict: str
 
 
 @dataclass(frozen=True, slots=True)
@@ -81,11 +82,14 @@ def _size(integration: Integration, revision: Revision) -> Size | None:
     if revision.state == Revision.State.DRAFT and current is not None and current.pk == revision.pk:
         base = integration.in_force
         changes = compare(base.record if base else None, current.record)
-        return Size(sum(each.kind != "reformatted" for each in changes), base is not None and any(map(breaks, changes)))
+        verdict = verdicts.judge(base and version_of(base), version_of(current))
+        return Size(sum(each.kind != "reformatted" for each in changes), verdict.name)
     last = max(revision.reviews.all(), key=lambda each: each.round, default=None)
     if last is None or last.changed_fields is None:
         return None
-    return Size(last.changed_fields, bool(last.is_breaking))
+    if last.is_breaking:
+        return Size(last.changed_fields, "breaking")
+    return Size(last.changed_fields, "not_compared" if last.is_fully_compared is False else "harmless")
 
 
 def _served(integration: Integration, revisions: Sequence[Revision]) -> dict[int, list[Served]]:

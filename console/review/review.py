@@ -19,11 +19,22 @@ from console.people import signed_in
 from console.review import discussion
 from registry import permissions, scoping
 from registry.errors import DomainError, Invalid, NotAllowed, Stale
-from registry.models import Environment, Integration, Person, Review, Revision, Role, SignOff, Visit
+from registry.models import (
+    Environment,
+    Integration,
+    Person,
+    Review,
+    Revision,
+    Role,
+    SignOff,
+    Version,
+    Visit,
+    version_of,
+)
 from registry.permissions import RoleOffer
 from registry.record import DesignRecord, labels
 from registry.record.findings import Finding, Other, Problem, Severity
-from registry.services.authoring import across, revisions
+from registry.services.authoring import across, revisions, verdicts
 from registry.services.review import approvals, reviews, submitting, viewed
 from registry.services.signers import Signers, signed_names, signers
 
@@ -105,6 +116,7 @@ def _submit_page(
         "notice": notice,
         "signers": signers(preview, preview.minimums),
         "requirement": requirement,
+        "verdict": verdicts.judge(base and version_of(base), version_of(draft)),
         "impact": across.impact_of(draft, base.record if base else None, draft.record),
         **_difference(integration, base, draft.version, draft.record),
     }
@@ -229,6 +241,7 @@ def _review_page(
 ) -> HttpResponse:
     by, record = signed_in(request), shown.record
     base = shown.revision.based_on
+    verdict = judge_review(shown)
     seats = _seats(by, integration, shown, rounds)
     seen = Visit.objects.filter(person=by, revision=shown.revision_id).select_related("review").first()
     difference = _difference(integration, _compared(request, base, seen), shown.version, record)
@@ -246,9 +259,10 @@ def _review_page(
     context = subject.head(integration, by=by, tab="review") | {
         "review": shown,
         "rounds": rounds,
+        "verdict": verdict,
         "seats": seats,
         "yours": yours,
-        "last": last_signature(shown) if yours and sum(each.missing for each in seats) == 1 else None,
+        "last": last_signature(shown, verdict) if yours and sum(each.missing for each in seats) == 1 else None,
         "next_to_sign": _next_to_sign(by, shown) if "signed" in request.GET else None,
         "has_signed": "signed" in request.GET,
         "signed": sum(len(each.standing) for each in seats),
@@ -311,9 +325,15 @@ class LastSignature:
     """The number of unresolved threads that block the last signature."""
 
 
-def last_signature(shown: Review) -> LastSignature:
+def judge_review(review: Review) -> verdicts.Verdict:
+    """Judge the text of a round against the version that was in force."""
+    base = review.revision.based_on
+    return verdicts.judge(base and version_of(base), Version(review.version, review.revision, review))
+
+
+def last_signature(shown: Review, verdict: verdicts.Verdict) -> LastSignature:
     """Describe what happens to an open review when its last missing signature is given."""
-    major, minor = reviews.approved_version(shown.revision.based_on, shown.revision)
+    major, minor = reviews.approved_version(shown.revision.based_on, shown.revision, verdict)
     served = Environment.objects.filter(promoted_from=None).values_list("name", flat=True)
     return LastSignature(f"{major}.{minor}", tuple(served), reviews.threads_in_the_way(shown))
 

@@ -13,7 +13,7 @@ from console import subject
 from console.accounts import single_sign_on
 from console.comparison import compared
 from console.people import signed_in
-from console.review.review import last_signature, rounds_of
+from console.review.review import judge_review, last_signature, rounds_of
 from registry import permissions
 from registry.errors import Conflict, NotAllowed
 from registry.models import MEANINGS, ROLE_SECTIONS, Integration, Person, Review, Role, SignOff
@@ -128,6 +128,7 @@ def _page(
     still_missing = shown.wanted - len(standing) - 1
     base = shown.revision.based_on
     comparison = compared(base.record if base else None, shown.record)
+    verdict = judge_review(shown)
     changed = {each.section for each in comparison.changes}
     context: dict[str, Any] = subject.head(integration, by=signed_in(request), tab="review") | {
         "review": shown,
@@ -137,8 +138,9 @@ def _page(
         "sections": [(name, name in changed) for name in ROLE_SECTIONS[offer.role]],
         "base": base,
         "comparison": comparison,
+        "verdict": verdict,
         "still_missing": still_missing,
-        "last": None if still_missing else last_signature(shown),
+        "last": None if still_missing else last_signature(shown, verdict),
         "refused": refused,
     }
     return render(request, "console/review/sign.html", context, status=status)

@@ -2,9 +2,6 @@
 
 from dataclasses import dataclass
 
-MAX_EFFECTS = 40
-"""The maximum number of reported effects per definition. For a rewritten definition, more would not help."""
-
 
 @dataclass(frozen=True, slots=True)
 class Effect:
@@ -12,3 +9,5 @@ class Effect:
 
     what: str
     is_breaking: bool = False
+    is_compared: bool = True
+    """False if the effect is unknown. `what` then says what was left out."""

@@ -6,7 +6,7 @@ from graphql import GraphQLSchema
 from graphql.utilities import find_breaking_changes, find_dangerous_changes
 
 from . import graphql
-from .effects import MAX_EFFECTS, Effect
+from .effects import Effect
 
 
 def effects(old: str, new: str) -> list[Effect] | None:
@@ -15,7 +15,7 @@ def effects(old: str, new: str) -> list[Effect] | None:
         return None
     before, after = graphql.schema_of(old), graphql.schema_of(new)
     found = list(_schema(before, after)) if before is not None and after is not None else []
-    return [*found, *_operations(graphql.read(old), graphql.read(new))][:MAX_EFFECTS]
+    return [*found, *_operations(graphql.read(old), graphql.read(new))]
 
 
 def _schema(old: GraphQLSchema, new: GraphQLSchema) -> Iterator[Effect]:

@@ -3,9 +3,11 @@
 import json
 from collections.abc import Iterator
 from dataclasses import dataclass
+from functools import partial
 from typing import Any, Literal
 
-from .effects import MAX_EFFECTS, Effect
+from .differences import MISSING, NAMED_SCHEMAS, DifferenceFinder, Pair, has_effect
+from .effects import Effect
 from .schemas import Definitions, listed, named, read
 
 Changing = Literal["read", "written", "kept"]
@@ -13,14 +15,19 @@ Changing = Literal["read", "written", "kept"]
 response), or both ("kept", for stored data).
 """
 
-MAX_STEPS = 4_000
-MAX_DEPTH = 30
+MAX_STEPS = 20_000
+MAX_DEPTH = 60
 _TYPES = frozenset({"string", "number", "integer", "boolean", "null", "array", "object"})
 _MIN_KEYWORDS = (("minimum", "minimum"), ("exclusiveMinimum", "lower bound"), ("minLength", "shortest length"),
           ("minItems", "fewest items"), ("minProperties", "fewest properties"))  # fmt: skip
 _MAX_KEYWORDS = (("maximum", "maximum"), ("exclusiveMaximum", "upper bound"), ("maxLength", "longest length"),
          ("maxItems", "most items"), ("maxProperties", "most properties"))  # fmt: skip
 _FORMS = (("pattern", "pattern"), ("format", "format"), ("multipleOf", "step"))
+_COMPARED_KEYWORDS = frozenset(
+    {keyword for keyword, _ in (*_MIN_KEYWORDS, *_MAX_KEYWORDS, *_FORMS)}
+    | {"type", "enum", "const", "uniqueItems", "properties", "required", "items", "additionalProperties"}
+    | {"oneOf", "anyOf"}
+)
 
 
 @dataclass(frozen=True, slots=True)
@@ -30,6 +37,7 @@ class Turn:
     what: str
     narrows: bool = False
     widens: bool = False
+    is_compared: bool = True
 
     def breaks(self, changing: Changing) -> bool:
         """Whether the difference can break the side that still uses the old schema."""
@@ -43,7 +51,7 @@ def effects(old: str, new: str, changing: Changing) -> list[Effect] | None:
     if any(read(each).problem or not isinstance(read(each).value, dict | bool) for each in (old, new)):
         return None
     turns = _Comparing(read(old).value, read(new).value).all()
-    return [Effect(each.what, each.breaks(changing)) for each in list(dict.fromkeys(turns))[:MAX_EFFECTS]]
+    return [Effect(turn.what, turn.breaks(changing), turn.is_compared) for turn in dict.fromkeys(turns)]
 
 
 class _Comparing:
@@ -51,7 +59,9 @@ class _Comparing:
         self.sides = (old, new)
         self.definitions = (Definitions(old), Definitions(new))
         self.steps = 0
-        self.seen: set[tuple[int, int]] = set()
+        # The schemas are kept so that their ids aren't used again.
+        self.seen: dict[tuple[int, int], tuple[Any, Any]] = {}
+        self.finder = DifferenceFinder(*(partial(_follow, definitions) for definitions in self.definitions))
 
     def all(self) -> Iterator[Turn]:
         return self.compare(*self.sides, "", 0)
@@ -59,18 +69,34 @@ class _Comparing:
     def compare(self, old: Any, new: Any, at: str, depth: int) -> Iterator[Turn]:
         self.steps += 1
         keys = (id(old), id(new))
-        if depth > MAX_DEPTH or self.steps > MAX_STEPS or keys in self.seen:
+        if keys in self.seen:
             return
-        self.seen.add(keys)
+        self.seen[keys] = (old, new)
+        if depth > MAX_DEPTH or self.steps > MAX_STEPS:
+            if any(self.finder.find(Pair(old, new))):
+                yield Turn("the schema is too large or too deep, and the rest of it changed", is_compared=False)
+            return
         was, now = _plain(self.definitions[0], old), _plain(self.definitions[1], new)
         name = at or "the whole"
         yield from _types(was, now, name)
         yield from _values(was, now, name)
         yield from _bounds(was, now, name)
         yield from self.properties(was, now, at, depth)
-        if "items" in was or "items" in now:
-            yield from self.compare(was.get("items", {}), now.get("items", {}), f"{at}[]", depth + 1)
+        for keyword, step in (("items", "[]"), ("additionalProperties", "[*]")):
+            inner = was.get(keyword, True), now.get(keyword, True)
+            if any(isinstance(schema, dict) for schema in inner) and all(map(_is_schema, inner)):
+                yield from self.compare(*inner, at + step, depth + 1)
         yield from self.ways(was, now, at, depth)
+        yield from self.list_unknown_keywords(was, now, name)
+
+    def list_unknown_keywords(self, was: dict[str, Any], now: dict[str, Any], name: str) -> Iterator[Turn]:
+        """Yield a turn for each changed keyword that this module has no rule for, also in an unusual form."""
+        for keyword in was | now:
+            old, new = was.get(keyword, MISSING), now.get(keyword, MISSING)
+            if not has_effect(keyword) or (_is_understood(keyword, old) and _is_understood(keyword, new)):
+                continue
+            if any(self.finder.find(Pair(old, new, (keyword,), has_names=keyword in NAMED_SCHEMAS))):
+                yield Turn(f"{name}: {keyword[:80]} changed", is_compared=False)
 
     def properties(self, was: dict[str, Any], now: dict[str, Any], at: str, depth: int) -> Iterator[Turn]:
         before, after = named(was, "properties"), named(now, "properties")
@@ -122,28 +148,57 @@ class _Comparing:
                     yield from self.compare(each, both[_text(each)], at, depth + 1)
 
 
+def _is_schema(value: Any) -> bool:
+    return value is True or isinstance(value, dict)
+
+
+def _is_understood(keyword: str, value: Any) -> bool:
+    if value is MISSING:
+        return True
+    if keyword == "items":
+        return _is_schema(value)
+    if keyword in ("exclusiveMinimum", "exclusiveMaximum"):
+        return _is_number(value)
+    return keyword in _COMPARED_KEYWORDS
+
+
+def _follow(definitions: Definitions, schema: Any) -> Any:
+    reference = schema.get("$ref") if isinstance(schema, dict) else None
+    target = definitions.at(reference) if isinstance(reference, str) else None
+    return schema if target is None else target
+
+
 def _plain(definitions: Definitions, schema: Any) -> dict[str, Any]:
-    """Resolve the references of a schema and merge its `allOf`. A schema that allows everything becomes empty."""
-    followed, _ = definitions.followed(schema)
-    if followed is False:
-        return {"not": {}}
-    if not isinstance(followed, dict):
-        return {}
-    parts = listed(followed, "allOf")
-    if not parts:
-        return followed
-    merged = {
-        **followed,
-        "properties": dict(named(followed, "properties")),
-        "required": listed(followed, "required")[:],
-    }
-    for each in parts:
-        inner, _ = definitions.followed(each)
-        if isinstance(inner, dict):
-            merged["properties"].update(named(inner, "properties"))
-            merged["required"] += listed(inner, "required")
-            merged = {**{name: value for name, value in inner.items() if name != "allOf"}, **merged}
+    """Merge a schema with its references and its `allOf`. Constraints that can't be merged remain in `allOf`."""
+    merged: dict[str, Any] = {}
+    parts, seen = [schema], {id(schema)}
+    for part in parts:
+        if part is False:
+            return {"not": {}}
+        if not isinstance(part, dict):
+            continue
+        target = _follow(definitions, part)
+        for inner in (target, *listed(part, "allOf")):
+            if id(inner) not in seen:
+                seen.add(id(inner))
+                parts.append(inner)
+        for keyword, value in part.items():
+            if keyword != "allOf" and has_effect(keyword) and (keyword != "$ref" or target is part):
+                _merge_keyword(merged, keyword, value)
     return merged
+
+
+def _merge_keyword(merged: dict[str, Any], keyword: str, value: Any) -> None:
+    existing = merged.setdefault(keyword, value)
+    if existing is value or existing == value:
+        return
+    if keyword == "required" and isinstance(existing, list) and isinstance(value, list):
+        merged[keyword] = existing + value
+    elif keyword == "properties" and isinstance(existing, dict) and isinstance(value, dict):
+        in_both = {name: {"allOf": [existing[name], value[name]]} for name in existing.keys() & value.keys()}
+        merged[keyword] = existing | value | in_both
+    else:
+        merged.setdefault("allOf", []).append({keyword: value})
 
 
 def _required(schema: dict[str, Any]) -> set[str]:

@@ -4,6 +4,7 @@ from .breaking import breaks, is_breaking
 from .changes import Change, Kind, compare
 from .consequence import Consequence, Verdict
 from .consequences import consequences, weigh
+from .definitions import list_not_compared
 from .worst import WorstCase, worst_case
 
 __all__ = [
@@ -16,6 +17,7 @@ __all__ = [
     "compare",
     "consequences",
     "is_breaking",
+    "list_not_compared",
     "weigh",
     "worst_case",
 ]

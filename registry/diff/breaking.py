@@ -8,6 +8,7 @@ from .definitions import effects
 
 _ITEM = r"\[(?:\\.|[^\]\\])*\]"
 _OPERATION = rf"contracts{_ITEM}\.operations{_ITEM}"
+_HEADER = re.compile(rf"{_OPERATION}\.headers{_ITEM}(?P<field>\.required)?")
 _BREAKING = re.compile(
     "|".join(
         (
@@ -19,7 +20,8 @@ _BREAKING = re.compile(
             rf"changed contracts{_ITEM}\.authentication\.(type|header)",
             rf"(removed|renamed) contracts{_ITEM}\.definition\.frames{_ITEM}",
             rf"changed contracts{_ITEM}\.definition\.frames{_ITEM}\.sent_by",
-            rf"(changed|removed) contracts{_ITEM}\.definition\.(proto|graphql|exchange|exchange_type|routing_key)",
+            rf"removed contracts{_ITEM}\.definition\.(proto|graphql)",
+            rf"(changed|removed) contracts{_ITEM}\.definition\.(exchange|exchange_type|routing_key)",
             rf"changed contracts{_ITEM}\.definition\.(file_pattern|file_format|file_encoding|delimiter|location)",
             rf"changed events{_ITEM}\.(type|source)",
             rf"changed topics{_ITEM}\.(key|kind|broker)",
@@ -34,6 +36,11 @@ def breaks(change: Change) -> bool:
     told = effects(change)
     if told is not None:
         return any(each.is_breaking for each in told)
+    if header := _HEADER.fullmatch(change.path):
+        if change.kind not in ("added", "changed"):
+            return False
+        is_required = change.after if header["field"] else (change.after or {}).get("required")
+        return is_required is True
     return _BREAKING.fullmatch(f"{change.kind} {change.path}") is not None
 
 

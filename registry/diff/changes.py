@@ -12,7 +12,9 @@ from .code import says_the_same
 from .matching import match, moved
 
 MAX_WEIGHED = 500_000
-"""The maximum total length of changed source texts per record whose meaning is compared, in characters."""
+"""The maximum total length of the changed .proto and GraphQL sources of a record whose meaning is compared, in
+characters. JSON is quick to parse and has no such limit.
+"""
 Kind = Literal["added", "removed", "changed", "reformatted", "renamed", "moved"]
 
 
@@ -57,9 +59,11 @@ def compare(old: DesignRecord | None, new: DesignRecord) -> list[Change]:
 def _within_bounds(changes: Iterator[Change]) -> Iterator[Change]:
     left = MAX_WEIGHED
     for change in changes:
-        if change.language and change.kind == "changed":
-            left -= len(str(change.before)) + len(str(change.after))
-        yield change if left >= 0 or not change.language else replace(change, is_weighed=False)
+        if change.language in ("", "json") or change.kind != "changed":
+            yield change
+            continue
+        left -= len(str(change.before)) + len(str(change.after))
+        yield replace(change, is_weighed=left >= 0)
 
 
 @dataclass(frozen=True, slots=True)

@@ -7,7 +7,7 @@ from .breaking import is_breaking
 from .calls import Side, of_new, of_policy
 from .changes import Change, compare
 from .consequence import Consequence, named
-from .definitions import of_definitions
+from .definitions import list_not_compared, of_definitions
 from .levels import of_alerts, of_levels
 from .matching import match
 from .messages import of_messages
@@ -20,6 +20,8 @@ def consequences(old: DesignRecord | None, new: DesignRecord) -> list[str]:
     sentences = [str(each) for each in weigh(old, new, changes)]
     if old and is_breaking(changes):
         sentences.append("Breaking: consumers of the approved version may fail.")
+    elif old and any(map(list_not_compared, changes)):
+        sentences.append("Not compared: some changes may break consumers of the approved version.")
     return sentences
 
 

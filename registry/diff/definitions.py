@@ -3,14 +3,17 @@
 import re
 from collections.abc import Iterable, Iterator
 from functools import lru_cache
+from typing import cast, get_args
 
 from ..definitions import graphql_effects, proto, schema_effects
 from ..definitions.effects import Effect
 from ..definitions.proto.effects import effects as proto_effects
 from ..record import pointers
 from .changes import Change
-from .consequence import Consequence
+from .consequence import Consequence, Verdict
 
+MAX_EFFECTS = 40
+"""The maximum number of effects that are listed for one definition. The verdict uses all of them."""
 _ITEM = r"\[(?:\\.|[^\]\\])*\]"
 _SCHEMAS: tuple[tuple[str, schema_effects.Changing], ...] = (
     (rf"contracts{_ITEM}\.operations{_ITEM}\.request_schema", "read"),
@@ -25,33 +28,56 @@ _WORDS = {"request_schema": "request", "body_schema": "body", "data_schema": "da
 
 
 def effects(change: Change) -> list[Effect] | None:
-    """Return the effects, or None if the change affects no definition or one that can't be parsed."""
-    if change.kind != "changed" or not isinstance(change.before, str) or not isinstance(change.after, str):
+    """Return the effects, or None if the change affects no definition or adds or removes a whole source."""
+    changing = next((changing for pattern, changing in _SCHEMAS if re.fullmatch(pattern, change.path)), None)
+    if changing and change.kind in ("added", "removed"):
+        return [Effect(f"the schema was {change.kind}, so there is nothing to compare it with", is_compared=False)]
+    if change.kind != "changed" or not (changing or change.path.endswith((".proto", ".graphql"))):
         return None
-    return _effects(change.path, change.before, change.after) if change.is_weighed else None
+    if not change.is_weighed:
+        return [Effect("the changed sources of this version are too long together", is_compared=False)]
+    source_effects = _compare_sources(changing or change.language, change.before, change.after)
+    if source_effects is None:
+        return [Effect("one of the two versions is not valid", is_compared=False)]
+    return source_effects
 
 
-@lru_cache(maxsize=64)
-def _effects(path: str, before: str, after: str) -> list[Effect] | None:
-    """Cached, because pages ask twice for each change: whether it is breaking, and for its effects."""
-    if path.endswith(".definition.proto"):
-        old, new = proto.read(before).file, proto.read(after).file
-        return None if old is None or new is None else proto_effects(old, new)
-    if path.endswith(".definition.graphql"):
+@lru_cache(maxsize=256)
+def _compare_sources(kind: str, before: str, after: str) -> list[Effect] | None:
+    """Cached, because a shared schema is copied into many operations, and pages ask several times for each change."""
+    if kind == "graphql":
         return graphql_effects.effects(before, after)
-    for pattern, changing in _SCHEMAS:
-        if re.fullmatch(pattern, path):
-            return schema_effects.effects(before, after, changing)
-    return None
+    if kind in get_args(schema_effects.Changing):
+        return schema_effects.effects(before, after, cast("schema_effects.Changing", kind))
+    old, new = proto.read(before).file, proto.read(after).file
+    return None if old is None or new is None else proto_effects(old, new)
+
+
+def list_not_compared(change: Change) -> list[str]:
+    """Return what was left out when the change was judged."""
+    return [effect.what for effect in effects(change) or () if not effect.is_compared]
 
 
 def of_definitions(changes: Iterable[Change]) -> Iterator[Consequence]:
-    """Yield the effects in the order of the changes."""
+    """Yield the effects in the order of the changes. Of a long list, harmless effects are left out first."""
     for change in changes:
-        for each in effects(change) or ():
-            about, where = _place(change.path)
-            what = f"{where}: {each.what}" if where else each.what
-            yield Consequence(about, what, verdict="worse" if each.is_breaking else "neutral", path=change.path)
+        all_effects = effects(change)
+        if not all_effects:
+            continue
+        about, where = _place(change.path)
+        for effect in _shorten(all_effects):
+            what = effect.what if effect.is_compared else f"not compared: {effect.what}"
+            verdict: Verdict = "worse" if effect.is_breaking else "neutral"
+            yield Consequence(about, f"{where}: {what}" if where else what, verdict=verdict, path=change.path)
+
+
+def _shorten(all_effects: list[Effect]) -> list[Effect]:
+    if len(all_effects) <= MAX_EFFECTS:
+        return all_effects
+    by_importance = sorted(all_effects, key=lambda effect: (not effect.is_breaking, effect.is_compared))
+    rest = by_importance[MAX_EFFECTS - 1 :]
+    summary = Effect(f"and {len(rest):,} more differences", any(effect.is_breaking for effect in rest))
+    return [*by_importance[: MAX_EFFECTS - 1], summary]
 
 
 def _place(path: str) -> tuple[str, str]:

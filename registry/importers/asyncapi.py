@@ -18,12 +18,14 @@ from .fitting import line, one_of, prose, slug, system_name, text_of, unique, ur
 from .linking import linked_source
 from .messages import Messages, Use
 from .reference.asyncapi import entries
+from .reference.interfaces import Interface
 from .schemas import Schemas
 from .source import Source
 
 __all__ = ["ASYNCAPI"]
 
 SOCKETS = ("ws", "wss", "http", "https")
+OPERATION_INTERFACE = ("bindings", "security", "traits", "reply")
 AUTHENTICATIONS = {
     "userPassword": "basic",
     "plain": "basic",
@@ -106,7 +108,26 @@ class _Reading:
             title=title,
             groups=groups if len(groups) > 1 else (),
             reference=lambda: entries(self.source, [(each.address, each.value, each.uses) for each in channels]),
+            interface=lambda: self.build_interface([channel for channel in channels if channel.path in wanted]),
         )
+
+    def build_interface(self, channels: list[Channel]) -> Interface:
+        """Return what the users of these channels rely on."""
+        parts: dict[str, Any] = {
+            "API": {"servers": self.servers(), "defaultContentType": self.value.get("defaultContentType")}
+        }
+        for channel in channels:
+            part = parts.setdefault(channel.address, {})
+            part |= {key: channel.value[key] for key in ("servers", "parameters", "bindings") if key in channel.value}
+            for use in channel.uses:
+                direction = part.setdefault("send" if use.sends else "receive", {"messages": {}})
+                direction |= {key: use.operation[key] for key in OPERATION_INTERFACE if key in use.operation}
+                for message, path in use.messages:
+                    direction["messages"][str(self.source.followed(message, path)[1][-1])] = message
+        recorded = frozenset(channel.address for channel in channels[:MAX_LIST_LENGTH])
+        extensible = frozenset({"messages", "servers"})
+        named = extensible | {"parameters", "variables"}
+        return Interface(parts, self.source.follow, recorded, self.schemas.recorded, named, extensible)
 
     def wanted(self, channels: list[Channel]) -> set[Path]:
         """Return the paths of the requested channels, selected by their addresses or, if none matches, by prefixes of

@@ -10,6 +10,7 @@ from ..record.base import MAX_LIST_LENGTH
 from ..record.findings import InvalidRecord, Problem
 from .folders import MainFile
 from .reference.entries import Entry
+from .reference.interfaces import Interface
 
 __all__ = [
     "OPPOSITE",
@@ -77,6 +78,7 @@ class Description:
     left_out: tuple[Note, ...]
     options: "ImportOptions"
     reference: Callable[[], Iterable[Entry]] = field(compare=False)
+    interface: Callable[[], Interface] = field(compare=False)
 
 
 @dataclass(frozen=True, slots=True)
@@ -91,6 +93,8 @@ class Imported:
     groups: tuple[Group, ...] = ()
     reference: Callable[[], Iterable[Entry]] | None = field(default=None, compare=False)
     """Returns the entries of the reference page. None if the file is not kept."""
+    interface: Callable[[], Interface] = field(default=lambda: Interface({}), compare=False)
+    """Returns what callers rely on. It is empty for formats that a record holds in full."""
     descriptions: tuple[Description, ...] = ()
     main_files: tuple[str, ...] = ()
     """The files of a folder that an import can start from."""
@@ -194,11 +198,12 @@ class Ledger:
         title: str = "",
         groups: Iterable[Group] = (),
         reference: Callable[[], Iterable[Entry]] | None = None,
+        interface: Callable[[], Interface] = lambda: Interface({}),
     ) -> Imported:
         """Finish the import and return its result."""
         kept = settled(document, self)
         understood, left_out = tuple(_ordered(self.understood)), tuple(_ordered(self.left_out))
-        return Imported(format, kept, understood, left_out, title, tuple(groups)[:MAX_GROUPS], reference)
+        return Imported(format, kept, understood, left_out, title, tuple(groups)[:MAX_GROUPS], reference, interface)
 
     def _add(self, notes: list[Note], path: Path, target: str, text: str, kind: Kind) -> None:
         self.counts[kind] += 1

@@ -14,6 +14,7 @@ from .cloudevents import event_source, event_type, example_made, owner
 from .fitting import line, list_of, slug, text_of, unique
 from .folders import Folder, in_file, stem
 from .linking import linked_source
+from .reference.interfaces import Interface
 from .reference.schemas import event_entries
 from .schemas import Schemas
 from .source import Source, read_source
@@ -40,6 +41,8 @@ class _Reading:
         self.ledger = Ledger(lambda path: source.line_at(path) or 1, file_at=source.file_at)
         self.schemas = Schemas(source, self.ledger)
         self.own = asked.sides.own
+        self.originals: dict[str, Any] = {}
+        """The schemas as they are written, by name."""
 
     def imported(self) -> Imported:
         value = self.source.value
@@ -59,8 +62,15 @@ class _Reading:
             "parties": [{"role": role, "system": self.own}] if self.own else [],
             "events": events,
         }
+        interface = Interface(
+            self.originals, self.source.follow, recorded_schemas=self.schemas.recorded, extensible=frozenset({"fields"})
+        )
         return self.ledger.imported(
-            "event", document, title=line(events[0]["name"], 100) or "", reference=lambda: event_entries(events)
+            "event",
+            document,
+            title=line(events[0]["name"], 100) or "",
+            reference=lambda: event_entries(events),
+            interface=lambda: interface,
         )
 
     # Formats
@@ -72,6 +82,7 @@ class _Reading:
                 (MAX_LIST_LENGTH,), f"A record has at most {MAX_LIST_LENGTH} events: the rest is not read."
             )
         beside = {full_name(each): each for each in values}
+        self.originals |= beside
         read = [
             (value, as_json_schema(value, lambda name: beside.get(name) or self.declared(name)))
             for value in values[:MAX_LIST_LENGTH]
@@ -97,6 +108,7 @@ class _Reading:
             value = _types_in(main.folder, path).get(name)
         if value:
             main.used.add(path)
+            self.originals[name] = value
         return value
 
     def avro(self, value: dict[str, Any], made: dict[str, Any], names: set[str]) -> dict[str, Any]:
@@ -108,6 +120,7 @@ class _Reading:
         return self.described(unique(line(name) or "event", names), made, domain, namespace.split(".")[2:])
 
     def json_schema(self, value: dict[str, Any]) -> dict[str, Any]:
+        self.originals["Schema"] = value
         identifier = text_of(value.get("$id")) or text_of(value.get("id"))
         called = re.sub(r"(?:[.-]schema)?\.\w+$", "", identifier.rstrip("/#").rpartition("/")[2])
         self.ledger.guessed((), "events", f"Imported as the schema of an event's data. {WHERE}")

@@ -120,7 +120,7 @@ def read_main_file(main: MainFile, format: str | None, asked: ImportOptions) -> 
     files = {path: folder.files[path] for path in (main.path, *others)}
     left = tuple(each for each in found.left_out if each.kind == "left")
     description = Description(
-        name, found.format, found.title or name, files, found.document, left, asked, found.reference
+        name, found.format, found.title or name, files, found.document, left, asked, found.reference, found.interface
     )
     return replace(found, descriptions=(description,))
 

@@ -15,7 +15,7 @@ from .fitting import kebab, line, prose, slug, system_name, text_of, unique, url
 from .hints import policy_hints
 from .linking import linked_source
 from .paths import Operation, callbacks, groups, operations, selected
-from .reference.openapi import entries
+from .reference.openapi import build_interface, entries
 from .schemas import Schemas, misfit
 from .servers import base_urls
 from .source import Source
@@ -87,7 +87,8 @@ class _Reading:
         first = _Contract(self, self.name, offered, wanted, self.source.value)
         contracts = [first.values("consumer" if self.calls else "provider")]
         called_back = self.callbacks(wanted)
-        if not self.calls and (back := [*self.selection(self.webhooks), *called_back]):
+        back = [] if self.calls else [*self.selection(self.webhooks), *called_back]
+        if back:
             contracts.append(_Contract(self, f"{self.name}-webhooks", back, back, {}).values("consumer"))
         self.leave_rest()
         document = {
@@ -102,6 +103,7 @@ class _Reading:
             title=line(self.info.get("title"), 100) or "",
             groups=groups(offered),
             reference=lambda: entries(self.source, [*self.paths, *self.webhooks, *called_back]),
+            interface=lambda: build_interface(self.source, self.schemas, [wanted, back]),
         )
 
     def selection(self, offered: list[Operation]) -> list[Operation]:

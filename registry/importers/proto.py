@@ -9,7 +9,7 @@ from ..record.findings import InvalidRecord, Problem
 from .base import Imported, Importer, ImportOptions, Ledger, Note
 from .fitting import MAX_CODE_LENGTH, kebab, line, slug, unique
 from .proto_imports import ProtoSource, joined, with_imports
-from .reference.proto import entries
+from .reference.proto import build_interface, entries
 
 __all__ = ["PROTO", "read", "signature"]
 
@@ -33,6 +33,11 @@ class _Reading:
         self.ledger = ledger
         first = parsed.services[0].name if len(parsed.services) == 1 else ""
         self.name = kebab(first) or slug(parsed.package) or "grpc-service"
+        dialect = (parsed.package, parsed.syntax)
+        self.included = [file for file in files if (file.parsed.package, file.parsed.syntax) == dialect]
+        """The files that are in the record."""
+        if len(joined(self.included)) > MAX_CODE_LENGTH:
+            self.included = self.included[:1]
 
     def imported(self) -> Imported:
         at = f"contracts[{self.name}]"
@@ -54,15 +59,16 @@ class _Reading:
             "operations": operations,
         }
         document = {"overview": {"type": "synchronous"}, "contracts": [contract]}
-        return self.ledger.imported("proto", document, reference=lambda: entries([each.parsed for each in self.files]))
+        return self.ledger.imported(
+            "proto",
+            document,
+            reference=lambda: entries([each.parsed for each in self.files]),
+            interface=lambda: build_interface([file.parsed for file in self.files if file not in self.included]),
+        )
 
     def source(self, at: str) -> str:
         """Return the file with the imported files of its package, if they fit into a contract."""
-        dialect = (self.parsed.package, self.parsed.syntax)
-        included = [each for each in self.files if (each.parsed.package, each.parsed.syntax) == dialect]
-        if len(joined(included)) > MAX_CODE_LENGTH:
-            included = included[:1]
-        paths = {each.path for each in included}
+        paths = {each.path for each in self.included}
         for each in self.files[1:]:
             said = (
                 "Added to the source."
@@ -70,7 +76,7 @@ class _Reading:
                 else "Kept with the API description, but not in the record."
             )
             self.ledger.understood.append(Note(1, "file", at, said, "taken", each.path))
-        return joined(included)
+        return joined(self.included)
 
     def operations(self, at: str) -> Iterator[dict[str, str | None]]:
         taken: set[str] = set()

@@ -31,13 +31,18 @@ class Schemas:
         self._written = 0
         self._nodes = 0
         self._known: dict[str, str | None] = {}
+        self.recorded: dict[int, Any] = {}
+        """The schemas for which `code` returned a text, by their `id`."""
 
     def code(self, schema: Any, path: Path) -> str | None:
         """Return a schema as text. If it is too long, report that and return None."""
         if self._nodes > MAX_NODES_IN_ALL:
             self._ledger.left(path, "The schemas of this file are too large together: import a part of it.")
             return None
-        return self._kept(self._written_out(schema, path), path, "schema")
+        text = self._kept(self._written_out(schema, path), path, "schema")
+        if text is not None:
+            self.recorded[id(schema)] = schema
+        return text
 
     def _written_out(self, schema: Any, path: Path) -> str | None:
         """Return the self-contained schema as text. A schema that is only a reference is converted once."""

@@ -92,6 +92,10 @@ class Source:
             value, path = found
         return value, path
 
+    def follow(self, value: Any) -> Any:
+        """Return the value that `$ref`s lead to."""
+        return self.followed(value, ())[0]
+
 
 def as_written(reference: str) -> str:
     """Return a reference to another file in the usual form: schemas.yaml#/Pet."""

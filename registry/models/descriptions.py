@@ -44,6 +44,8 @@ class Description(models.Model):
     """What was not imported, and conflicts with the record."""
     breaking_changes = models.JSONField(default=list)
     """Changes since the previous version that the record doesn't show."""
+    not_compared = models.JSONField(null=True)
+    """Changes since the previous version whose effect is unknown. Null if release 0.2.0 saved the description."""
     saved_by = models.ForeignKey(Person, on_delete=models.PROTECT, related_name="+")
     saved_at = models.DateTimeField()
 

@@ -272,6 +272,7 @@ class Review(models.Model):
     # The number of changes since the version in force at submission; null for older rounds.
     changed_fields = models.PositiveIntegerField(null=True)
     is_breaking = models.BooleanField(null=True)
+    is_fully_compared = models.BooleanField(null=True)
     requirement = models.JSONField(default=all_five)
     """The `rule`, its `minimums` by role, and `threads_block`. If other teams sign than the record names, `teams` has a
     list of groups for each lead's role. Each group needs the signature of a lead of one of its `teams`.

@@ -124,7 +124,7 @@ def test_a_database_of_an_older_version_opens_with_all_its_proofs(restored, even
 @pytest.mark.parametrize("restored", FORMATS[1:], ids=["format 2"], indirect=True)
 def test_open_review_of_an_older_version_can_be_finished_and_its_dead_letter_read(restored):
     output = manage(restored, "shell", "--no-imports", "-c", FINISH_REVIEW)
-    assert "in force: 1.1" in output
+    assert "in force: 2.0" in output
     assert '{"order": 1, "price": 19.90}' in output
 
 

@@ -2,8 +2,8 @@
 
 from collections.abc import Iterator
 
-from ..effects import MAX_EFFECTS, Effect
-from .tree import Enum, Field, Message, Method, ProtoFile
+from ..effects import Effect
+from .tree import Enum, Field, Message, Method, Options, ProtoFile
 
 _ON_THE_WIRE = (
     {"int32", "uint32", "int64", "uint64", "bool"},
@@ -17,15 +17,21 @@ _ON_THE_WIRE = (
 
 def effects(old: ProtoFile, new: ProtoFile) -> list[Effect]:
     """Return the relevant differences in the order of the new file."""
-    found = [*_file(old, new), *_services(old, new), *_messages(old, new), *_enums(old, new)]
-    return found[:MAX_EFFECTS]
+    return [*_file(old, new), *_services(old, new), *_messages(old, new), *_enums(old, new)]
 
 
 def _file(old: ProtoFile, new: ProtoFile) -> Iterator[Effect]:
     if old.package != new.package:
         yield Effect(f"the package {old.package or '(none)'} is now {new.package or '(none)'}: every call's path", True)
     if old.syntax != new.syntax:
-        yield Effect(f"{old.syntax} is now {new.syntax}")
+        yield Effect(f"{old.syntax} is now {new.syntax}", is_compared=False)
+    if old.extends != new.extends or _list_features(old.options) != _list_features(new.options):
+        yield Effect("the file's extensions or features changed", is_compared=False)
+
+
+def _list_features(options: Options) -> set[tuple[str, str]]:
+    """Return the options that change how values are encoded or what a missing one means."""
+    return {(option.shown, option.value) for option in options if option.name[0] in ("features", "default", "packed")}
 
 
 def _services(old: ProtoFile, new: ProtoFile) -> Iterator[Effect]:
@@ -61,6 +67,8 @@ def _messages(old: ProtoFile, new: ProtoFile) -> Iterator[Effect]:
     for name, message in after.items():
         if name in before:
             yield from _fields(before[name], message)
+            if before[name].extends != message.extends:
+                yield Effect(f"the extensions in {name} changed", is_compared=False)
         else:
             yield Effect(f"the message {name} is new")
 
@@ -82,6 +90,8 @@ def _fields(old: Message, new: Message) -> Iterator[Effect]:
             if before is not None:
                 yield Effect(f"{new.name}.{before.name} is gone", True)
                 yield Effect(f"{at} is new, under the number {field.number} that {before.name} had", True)
+            elif any(field.number in numbers for numbers in old.reserved.ranges):
+                yield Effect(f"{at} is new, under the reserved number {field.number}: old bytes are misread", True)
             else:
                 yield Effect(f"{at} is new", field.label == "required")
     for field in gone.values():
@@ -106,6 +116,10 @@ def _field(at: str, was: Field, now: Field) -> Iterator[Effect]:
     if was.oneof != now.oneof:
         where = f"in the oneof {now.oneof}" if now.oneof else f"no longer in the oneof {was.oneof}"
         yield Effect(f"{at} is {where}", True)
+    if was.json_name != now.json_name:
+        yield Effect(f"{at} is called {now.json_name} in JSON, no longer {was.json_name}", True)
+    if _list_features(was.options) != _list_features(now.options):
+        yield Effect(f"the default or the encoding of {at} changed", is_compared=False)
     if not was.is_deprecated and now.is_deprecated:
         yield Effect(f"{at} is deprecated")
 

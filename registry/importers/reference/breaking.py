@@ -1,9 +1,9 @@
 """Finds breaking changes in what a design record doesn't contain: parameters, and messages of imported packages."""
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 
 from ..base import Description
-from .entries import Entry
+from .entries import Entry, Row
 
 __all__ = ["breaking_changes", "used_operations"]
 
@@ -19,11 +19,16 @@ def breaking_changes(old: Mapping[str, Entry], new: Entry) -> Iterator[str]:
     if new.name not in old:
         return
     for title in ("Parameters", "Fields", "Values"):
-        before, after = ({row.name: row for row in each.tables.get(title, ())} for each in (old[new.name], new))
-        yield from (f"{new.name}: {name} was removed." for name in before if name not in after)
-        for name, row in after.items():
-            was = before.get(name)
+        before, after = (_index_rows(entry.tables.get(title, ())) for entry in (old[new.name], new))
+        yield from (f"{new.name}: {row.name} was removed." for key, row in before.items() if key not in after)
+        for key, row in after.items():
+            name, was = row.name, before.get(key)
             if row.is_required and not (was and was.is_required):
                 yield f"{new.name}: {name} is now required."
             elif was and was.type != row.type:
                 yield f"{new.name}: {name} changed from {was.type or 'any'} to {row.type or 'any'}."
+
+
+def _index_rows(rows: Iterable[Row]) -> dict[str, Row]:
+    """The names of headers don't depend on letter case."""
+    return {row.name.lower() if row.name.endswith(" (header)") else row.name: row for row in rows}

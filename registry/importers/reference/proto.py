@@ -1,11 +1,13 @@
 """The reference of .proto files: methods, messages and enums."""
 
 from collections.abc import Iterator
+from typing import Any
 
-from ...definitions.proto import Enum, Message, ProtoFile
+from ...definitions.proto import Enum, Field, Message, ProtoFile
 from .entries import Entry, Row
+from .interfaces import Interface
 
-__all__ = ["entries"]
+__all__ = ["build_interface", "entries"]
 
 
 def entries(files: list[ProtoFile]) -> Iterator[Entry]:
@@ -44,6 +46,27 @@ def entries(files: list[ProtoFile]) -> Iterator[Entry]:
             for each in declared.fields
         ]
         yield Entry("Message", name, text=declared.doc, tables={"Fields": rows})
+
+
+def build_interface(files: list[ProtoFile]) -> Interface:
+    """Return the messages and enums of files that are not in the record."""
+    parts: dict[str, Any] = {}
+    for file in files:
+        for message in file.walk():
+            fields = {f"{field.name} = {field.number}": _describe_field(field) for field in message.fields}
+            parts[_full(file.package, message.name)] = {"fields": fields}
+        for enum in file.all_enums():
+            values: dict[str, Any] = {f"{value.name} = {value.number}": {} for value in enum.values}
+            parts[_full(file.package, enum.name)] = {"values": values}
+    return Interface(parts, named=frozenset({"fields", "values"}), extensible=frozenset({"fields", "values"}))
+
+
+def _describe_field(field: Field) -> dict[str, str]:
+    facts = {"type": field.shown_type, "label": field.label, "oneof": field.oneof, "JSON name": field.json_name}
+    if field.label != "required":
+        default = field.option("default")
+        facts["default"] = default.value if default else ""
+    return facts
 
 
 def _full(package: str, name: str) -> str:

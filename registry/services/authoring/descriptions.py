@@ -1,8 +1,8 @@
 """Stores API descriptions with a draft, and returns their files unchanged."""
 
-import itertools
 import json
 import posixpath
+import re
 from collections.abc import Iterable, Sequence
 from dataclasses import asdict
 
@@ -11,10 +11,12 @@ from django.utils import timezone
 
 from registry import importers, permissions
 from registry.errors import Conflict
-from registry.importers import ImportOptions, Note, Sides, archives
+from registry.importers import Folder, ImportOptions, Note, Sides, archives
 from registry.importers.reference.breaking import breaking_changes, used_operations
 from registry.importers.reference.entries import Entry, Row, limited
+from registry.importers.reference.interfaces import list_changes_outside_record
 from registry.models import Description, Person, ReferenceEntry, Revision
+from registry.record.findings import InvalidRecord
 from registry.services import locks
 from registry.services.audit import events
 from registry.services.authoring import revisions, uploads
@@ -31,8 +33,11 @@ def save(draft: Revision, found: importers.Description, *, by: Person, conflicts
     if is_same(Description.objects.of(held).filter(name=found.name).first(), found):
         return False
     _delete(held, found.name)
-    approved = _approved_entries(held, found)
+    previous = Description.objects.of(held).filter(name=found.name).first()
     content = _content(found)
+    entries = list(limited(found.reference(), len(content)))
+    approved = _approved_entries(previous, found)
+    breaking = [change for entry in entries for change in breaking_changes(approved, entry)]
     kept = Description.objects.create(
         integration=held.integration,
         revision=held,
@@ -51,15 +56,12 @@ def save(draft: Revision, found: importers.Description, *, by: Person, conflicts
             "fingerprint": _fingerprint(found),
         },
         notes=_first([*conflicts, *_sentences(found.left_out)]),
+        breaking_changes=_first(breaking),
+        not_compared=_first(_list_not_compared(previous, found, breaking)),
         saved_by=by,
         saved_at=timezone.now(),
     )
-    entries, breaking = limited(found.reference(), len(content)), list[str]()
-    while batch := list(itertools.islice(entries, BATCH_SIZE)):
-        ReferenceEntry.objects.bulk_create(_row(kept, each) for each in batch)
-        breaking += [change for each in batch for change in breaking_changes(approved, each)]
-    if breaking:
-        Description.objects.filter(pk=kept.pk).update(breaking_changes=_first(breaking))
+    ReferenceEntry.objects.bulk_create((_row(kept, entry) for entry in entries), batch_size=BATCH_SIZE)
     _record("description.saved", held, kept, by=by)
     return True
 
@@ -139,9 +141,38 @@ def _default_path(found: importers.Description) -> str:
     return f"{found.name}.{EXTENSIONS.get(found.format, 'json' if is_json else 'yaml')}"
 
 
-def _approved_entries(draft: Revision, found: importers.Description) -> dict[str, Entry]:
+def _list_not_compared(previous: Description | None, new: importers.Description, breaking: list[str]) -> list[str]:
+    """Describe the changes that neither the record nor the list of breaking changes shows."""
+    if previous is None:
+        return []
+    old = _read_again(previous)
+    if old is None or old.format != new.format:
+        return [f"{new.name}: the previous description has another format, or can no longer be read."]
+    judged_places = {_find_place(sentence) for sentence in breaking}
+    changes = list_changes_outside_record(old.interface(), new.interface())
+    return [sentence for sentence in changes if _find_place(sentence) not in judged_places]
+
+
+def _find_place(sentence: str) -> str:
+    """Return the operation and parameter, or the message and field, that a sentence begins with."""
+    return re.split(" › | was | is now | changed", sentence, maxsplit=1)[0].lower()
+
+
+def _read_again(description: Description) -> importers.Description | None:
+    content, main = bytes(description.content), description.paths[0]
+    try:
+        files = archives.unpacked(content) if len(description.paths) > 1 else {main: content}
+        imported = importers.read_folder(Folder(files, main=main), None, options_of(description))
+    except InvalidRecord:
+        return None
+    return next(iter(imported.descriptions), None)
+
+
+def _approved_entries(previous: Description | None, found: importers.Description) -> dict[str, Entry]:
     """Return the entries of the previous version that callers rely on."""
-    entries = ReferenceEntry.objects.filter(description__in=Description.objects.of(draft).filter(name=found.name))
+    if previous is None:
+        return {}
+    entries = ReferenceEntry.objects.filter(description=previous)
     relied_on = entries if found.format == "proto" else entries.filter(name__in=used_operations(found))
     return {
         name: Entry("", name, tables={title: [Row(*each) for each in rows] for title, rows in tables})

@@ -7,7 +7,7 @@ from django.db import transaction
 from django.utils import timezone
 
 from registry import permissions, signing
-from registry.diff import compare, is_breaking
+from registry.diff import compare
 from registry.errors import Conflict, Invalid, NotAllowed, Stale
 from registry.models import (
     MEANINGS,
@@ -23,6 +23,7 @@ from registry.models import (
     SignOff,
     Thread,
     Visit,
+    version_of,
 )
 from registry.permissions import RoleOffer
 from registry.record import SECTIONS, DesignRecord
@@ -31,7 +32,7 @@ from registry.services import locks
 from registry.services.accounts import passwords, single_sign_on
 from registry.services.accounts.single_sign_on import Identity
 from registry.services.audit import events
-from registry.services.authoring import indexing, revisions
+from registry.services.authoring import indexing, revisions, verdicts
 from registry.services.authoring.revisions import subject
 from registry.services.live import releases, schedules
 from registry.services.notifications import notices
@@ -183,7 +184,8 @@ def _approve(
     """
     previous = integration.in_force
     before = {"state": integration.state, "version": previous and previous.version}
-    revision.major, revision.minor = approved_version(previous, revision)
+    verdict = verdicts.judge(previous and version_of(previous), version_of(revision))
+    revision.major, revision.minor = approved_version(previous, revision, verdict)
     if previous is not None:
         previous.state = Revision.State.SUPERSEDED
         previous.save(update_fields=("state",))
@@ -206,13 +208,13 @@ def _approve(
     }
 
 
-def approved_version(previous: Revision | None, revision: Revision) -> tuple[int, int]:
+def approved_version(previous: Revision | None, revision: Revision, verdict: verdicts.Verdict) -> tuple[int, int]:
     """Return the number of the approved version: 1.0 first, the next major version after a breaking change, else the
     draft's own number.
     """
     if previous is None:
         return 1, 0
-    if is_breaking(compare(previous.record, revision.record)):
+    if verdict.breaking:
         return previous.major + 1, 0
     return revision.major, revision.minor
 

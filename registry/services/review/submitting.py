@@ -9,15 +9,16 @@ from django.db import transaction
 from django.utils import timezone
 
 from registry import permissions, scoping
-from registry.diff import compare, is_breaking
+from registry.diff import compare
 from registry.errors import Invalid
 from registry.live.document import compile_settings
-from registry.models import Environment, Integration, Person, Review, Revision
+from registry.models import Environment, Integration, Person, Review, Revision, version_of
 from registry.models.releases import MAX_BODY_SIZE
 from registry.record import DesignRecord, documents
 from registry.record.findings import Finding, Problem, Severity
 from registry.services import locks
 from registry.services.audit import events
+from registry.services.authoring import verdicts
 from registry.services.authoring.revisions import found_in_full, require_fresh, require_open, subject
 from registry.services.notifications import notices
 from registry.services.review import approvals
@@ -81,9 +82,11 @@ def submit(
 def _size(base: Revision | None, revision: Revision) -> dict[str, Any]:
     """Return the size of the change, for the history of the review."""
     changes = compare(base.record if base else None, revision.record)
+    verdict = verdicts.judge(base and version_of(base), version_of(revision))
     return {
         "changed_fields": sum(each.kind != "reformatted" for each in changes),
-        "is_breaking": base is not None and is_breaking(changes),
+        "is_breaking": bool(verdict.breaking),
+        "is_fully_compared": not verdict.not_compared,
     }
 
 

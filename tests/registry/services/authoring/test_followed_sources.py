@@ -46,7 +46,7 @@ def test_a_change_waits_for_the_review_and_then_becomes_the_next_draft(source, f
     assert (an_hour_later(file_host, PAYMENTS).outcome, Event.objects.count()) == ("unchanged", events)
 
     assert an_hour_later(file_host, stricter).outcome == "changed"
-    assert readiness.of(newest()).breaking_changes == [wording("post-payments-dryrun-query-is")]
+    assert readiness.of(newest()).verdict.breaking == [wording("post-payments-dryrun-query-is")]
     assert Notice.objects.get(kind="description.changed").person == ann
     an_hour_later(file_host, changed("type: integer", "type: string"))
     assert not readiness.of(newest()).is_ready

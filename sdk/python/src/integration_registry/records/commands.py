@@ -89,7 +89,9 @@ def sync(api: Api, given: Namespace) -> int:
         _read_sources(api, base)
         result = api.json("GET", f"{base}/descriptions")
     notes = [f"{each['name']}: {note}" for each in result["items"] for note in each["notes"]]
-    for line in (*notes, *(f"Breaking: {each}" for each in result["breaking_changes"])):
+    not_compared = result.get("not_compared", [])
+    breaking = [f"Breaking: {change}" for change in result["breaking_changes"] if change not in not_compared]
+    for line in (*notes, *breaking, *not_compared):
         print(reports.printable(line))
     print(f"{api.origin}/integrations/{given.integration}/descriptions/")
     return int(given.fail_on == "breaking" and bool(result["breaking_changes"]))

@@ -21,7 +21,10 @@ def difference(step: Step) -> Iterator[str]:
         yield from (line_of(step["path"], each) for each in step["findings"])
         return
     actions = filter(None, (ACTIONS[step["action"]], "submit for review" if step["submits"] else ""))
-    yield f"{step['slug']}: {', '.join(actions) or 'no changes'}{' (breaking)' if step['breaking'] else ''}"
+    mark = " (breaking)" if step["breaking"] else ""
+    if step.get("verdict") == "not_compared":
+        mark = " (not compared)"
+    yield f"{step['slug']}: {', '.join(actions) or 'no changes'}{mark}"
     if step["action"] != "create":
         for each in step["difference"]["changes"]:
             yield from map(printable, _change(each))
