@@ -30,6 +30,8 @@ _WORDS = {"request_schema": "request", "body_schema": "body", "data_schema": "da
 def effects(change: Change) -> list[Effect] | None:
     """Return the effects, or None if the change affects no definition or adds or removes a whole source."""
     changing = next((changing for pattern, changing in _SCHEMAS if re.fullmatch(pattern, change.path)), None)
+    if changing == "written" and change.kind == "added":
+        return []
     if changing and change.kind in ("added", "removed"):
         return [Effect(f"the schema was {change.kind}, so there is nothing to compare it with", is_compared=False)]
     if change.kind != "changed" or not (changing or change.path.endswith((".proto", ".graphql"))):

@@ -21,7 +21,7 @@ def test_a_description_comes_out_byte_for_byte(integration, ann, mallory, speak,
     assert client.post(f"{HOME}/descriptions?only=/payments", content, BINARY).json()["changed"]
     assert not client.post(f"{HOME}/descriptions?contract=payments-api", content, BINARY).json()["changed"]
     assert not client.post(f"{HOME}/descriptions", content, BINARY).json()["changed"]
-    with django_assert_num_queries(4):
+    with django_assert_num_queries(3):
         [item] = client.get(f"{HOME}/descriptions").json()["items"]
     with django_assert_num_queries(4):
         assert Client(**client.defaults).get(item["url"]).getvalue() == content

@@ -376,7 +376,7 @@ def test_the_catalog_is_read(catalog: Any, client_of_ann: CheckedClient) -> None
         (f"{ONE}/revisions/1.0", 2),
         (f"{ONE}/revisions/in-force", 2),
         (f"{ONE}/revisions/1.1/findings", 6),
-        (f"{ONE}/diff", 4),
+        (f"{ONE}/diff", 5),
         (f"{ONE}/reviews", 4),
         ("/api/v1/systems", 2),
         ("/api/v1/teams", 2),

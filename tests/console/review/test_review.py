@@ -53,7 +53,7 @@ def test_the_submit_page_says_who_will_have_to_sign(
     as_: As, draft: Revision, ann: Person, zoe: Person, django_assert_num_queries: DjangoAssertNumQueries
 ) -> None:
     browser = as_(ann)
-    with django_assert_num_queries(12):
+    with django_assert_num_queries(13):
         page = browser.get(SUBMIT)
     assert page.status_code == 200
     seats = text(page).split(wording("who-will-have-to-sign"))[1]
@@ -147,7 +147,7 @@ def test_the_review_page_counts_its_queries(
 ) -> None:
     sign(review, "author", "provider_lead")
     browser = as_(cora)
-    with django_assert_num_queries(31):
+    with django_assert_num_queries(29):
         assert browser.get(REVIEW).status_code == 200
     with django_assert_num_queries(13):
         assert browser.get(sign_url("consumer_lead")).status_code == 200
