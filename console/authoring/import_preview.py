@@ -176,7 +176,7 @@ def preview(upload: Upload, answers: Answers | None, draft: Revision | None) -> 
     document = _with_answers(document, said, before)
     merged = importers.merge(documents.dump(before) if before else {}, document, take=said.take)
     slug = draft.integration.slug if draft else said.slug or suggested(said.name) or "integration"
-    whole = skeletons.completed(merged.document, slug) if said.usual else merged.document
+    whole = skeletons.completed(merged.document, slug, found.questions) if said.usual else merged.document
     return Preview(
         upload,
         said,

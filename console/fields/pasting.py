@@ -3,15 +3,15 @@
 import csv
 import itertools
 import re
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field
 
-from registry.importers.phrases import meant
+from registry.importers.phrases import find_choice
 from registry.quantities.plurals import counted
 from registry.record.base import MAX_LIST_LENGTH
 
 from .acts import Acted, blank, find_items
-from .columns import Column, Head, head_of, plain, said
+from .columns import Column, Head, head_of, said
 from .controls import is_table
 from .specs import Spec, specs
 from .text import OPEN, Text, place_of
@@ -190,8 +190,7 @@ class _Left:
 def fitted(spec: Spec, cell: str) -> str | None:
     """Return a cell as text for its control, or None if it is not one of the control's choices."""
     if spec.kind == "choice":
-        choices: Mapping[str, str] = {plain(word): value for value, label in spec.choices for word in (label, value)}
-        return (choices.get(plain(cell)) or meant(choices.values(), cell)) if cell else ""
+        return find_choice((value for value, _ in spec.choices if value), cell) if cell else ""
     if spec.kind == "yesno":
         word = cell.casefold()
         return "" if not cell else "yes" if word in _YES else "no" if word in _NO else None

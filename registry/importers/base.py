@@ -100,6 +100,8 @@ class Imported:
     """The files of a folder that an import can start from."""
     missing: tuple[tuple[str, int | None, str], ...] = ()
     """References to files that don't exist: the referring file, its line, and the reference."""
+    questions: tuple[str, ...] = ()
+    """The pointers of fields and parts whose text was not understood. They get no default values."""
 
 
 @dataclass(frozen=True, slots=True)

@@ -52,6 +52,7 @@ class Table:
     line: int
     head: tuple[str, ...]
     rows: tuple[tuple[int, tuple[str, ...]], ...]
+    is_split_at_spaces: bool = False
 
 
 @dataclass(frozen=True, slots=True)

@@ -10,7 +10,7 @@ __all__ = ["copied"]
 _LENGTH = r"\S+(?: (?:ms|s|sec|min|h|(?:second|minute|hour|day|week|month)s?))?"
 _CHANNEL = r"(?:PagerDuty|Slack|E-?mail|Webhook)(?: [#a-z{]\S*)?"
 TABLES: dict[str, str] = {
-    "Party|System|Team|Contact": r"((?:Consumer|Provider)(?: \(\w+\))?) (\S+) (\S+) (.+)",
+    "Party|System|Team|Contact": r"((?:Consumer|Provider)(?: \(\w+\))?) (\S+) (\S+) (\S+|\S*[@#/].*)",
     "Method|Details": r"(Type|Header|Key rotation|Token endpoint|Scopes|Token lifetime) (.+)",
     "HTTP Status|Error Code|Consumer Action": r"([1-5]\S*(?: \d{3},?)*) (\S+) (.+)",
     "Limit|Value|Window|Action when exceeded": (
@@ -79,4 +79,4 @@ def _with_spaces(lines: list[str], at: int, head: tuple[str, ...], row: re.Patte
             rows.append((number + 1, tuple(cell or "" for cell in found.groups())))
         else:
             others.append(Text(number + 1, line))
-    return [Table(at + 1, head, tuple(rows)), *others], end
+    return [Table(at + 1, head, tuple(rows), is_split_at_spaces=True), *others], end

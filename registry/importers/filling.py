@@ -6,7 +6,7 @@ from typing import get_args
 from ..quantities import Unclear
 from .base import Ledger
 from .blocks import plain
-from .parsed_values import Told
+from .parsed_values import Reader, Told
 from .phrases import CHOICES
 from .template import Reads, Values
 
@@ -29,6 +29,7 @@ class Filling:
         self.event: Values = {}
         self.response: Values | None = None
         self.policy: Values = {}
+        self.questions: list[str] = []
 
     def took(self, line: int, target: str, text: str) -> None:
         self.ledger.took((line, self.heading), target, text)
@@ -80,23 +81,27 @@ class Filling:
             self.took(line, self.pointer(target), f"{shown}: nothing is stated.")
         elif PLACEHOLDER.search(written):
             self.left(line, f"{shown} still has a placeholder: {plain(written)}")
-        elif (values := self.read(line, shown, written, reads)) is not None:
+        elif (values := self.read(line, shown, written, reads, self.pointer(target))) is not None:
             if target:
                 self.part(target).update({key: each for key, each in values.items() if each is not None})
             self.took(line, self.pointer(target), f"{shown}: {plain(written)[:200]}")
 
-    def read(self, line: int, shown: str, written: str, reads: Reads) -> Values | None:
-        """Parse a value. If it is not understood or ambiguous, report that and return None."""
+    def read(self, line: int, shown: str, written: str, reads: Reads, pointer: str) -> Values | None:
+        """Parse a value of the part at `pointer`. If it is not understood or ambiguous, report that and return None."""
+        question = f"{pointer}.{reads.field}" if isinstance(reads, Reader) else pointer
         try:
             values = reads(written)
         except Unclear as unclear:
             self.left(line, f"{shown} {unclear.message}: {plain(written)}. {unclear.fix}")
+            self.questions.append(question)
             return None
         if values is None:
             self.left(line, f"{shown} was not recognized: {plain(written)}")
+            self.questions.append(question)
         elif isinstance(values, Told):
             if values.left:
                 self.left(line, f"{shown}: this part was not kept: {values.left}")
+                self.questions.append(question)
             if values.guessed:
                 self.ledger.guessed((line, self.heading), "contracts", f"{shown}: {values.guessed}"[:300])
         return values

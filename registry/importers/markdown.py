@@ -3,9 +3,11 @@
 import itertools
 import re
 from collections.abc import Callable, Mapping
+from dataclasses import replace
 from typing import Any
 
 from ..quantities import Unclear
+from ..record import pointers
 from ..record.findings import InvalidRecord, Problem
 from .base import Imported, Importer, ImportOptions
 from .blocks import Block, Fence, Heading, Pair, Table, Text, blocks, listed, plain
@@ -68,7 +70,8 @@ class _Reading(Filling):
             raise InvalidRecord([Problem("", message, "Keep headings such as “## 3. Service Contracts”.")])
         for contract in self.document.get("contracts", []):
             _settle_waits(contract.get("policy", {}).get("retry", {}))
-        return self.ledger.imported("markdown", _without_nothing(self.document))
+        imported = self.ledger.imported("markdown", _without_nothing(self.document))
+        return replace(imported, questions=tuple(dict.fromkeys(self.questions)))
 
     def take(self, block: Block) -> None:
         match block:
@@ -220,6 +223,9 @@ class _Reading(Filling):
         self.took(block.line, self.target(), f"Table: {' | '.join(block.head)[:200]}")
         for line, cells in block.rows:
             reads(line, cells)
+            if block.is_split_at_spaces and any(" " in cell for cell in cells):
+                row = " | ".join(cells)[:200]
+                self.ledger.guessed((line, self.heading), "", f"The cells are only separated by spaces. Read as: {row}")
 
     def _labelled(self, line: int, head: tuple[str, ...], cells: tuple[str, ...], place: str) -> None:
         shown = plain(cells[0]) if cells else ""
@@ -270,7 +276,8 @@ class _Reading(Filling):
                 self.left(line, f"The action was not recognized and is kept as a note: {plain(written)}")
                 item["notes"] = plain(written)
             else:
-                item |= self.read(line, column.capitalize(), written, reads) or {}
+                pointer = target + pointers.item(item.get("name") or "")
+                item |= self.read(line, column.capitalize(), written, reads, pointer) or {}
         dashed = any(each.strip() for each in cells) and all(NOTHING.fullmatch(each) for each in cells)
         if item or dashed:
             *holders, last = target.split(".")
@@ -391,7 +398,7 @@ class _Reading(Filling):
 
     def _step(self, block: Text) -> None:
         """Read a step of the consumer's deduplication. The steps follow from the strategy, which a step may name."""
-        if "processed_events" in block.text:
+        if re.match(r"\d\. (?:Check|On success: INSERT INTO) processed_events\b", plain(block.text)):
             self.part("deduplication").setdefault("strategy", "processed_events")
         self.took(block.line, "deduplication.strategy", plain(block.text))
 

@@ -12,8 +12,8 @@ from ..record.contracts import Authentication
 from ..record.monitoring import Condition, Sampling
 from ..record.policy import CircuitBreaker, Retry
 from .blocks import brief, plain
-from .parsed_values import Reader, Stated, Told
-from .phrases import name
+from .parsed_values import Reader, Stated
+from .phrases import identifier, name
 
 __all__ = [
     "alert_condition",
@@ -28,7 +28,7 @@ __all__ = [
 ]
 
 Reads = Callable[[str], dict[str, Any] | None]
-_REMARK = re.compile(r"(?P<said>.+?)\s*(?P<remark>\([^()]+\)|\s[—–-]\s[^0-9]+)")
+_TEMPLATE_REMARK = re.compile(r"\s*\(keep processed_events for this duration\)$", re.IGNORECASE)
 
 
 def quantity(part: type[Part], field: str) -> Callable[[str], Any]:
@@ -40,15 +40,12 @@ def quantity(part: type[Part], field: str) -> Callable[[str], Any]:
 
 
 def measured(part: type[Part], field: str) -> Reads:
-    """Return a reader for one field with its unit. Text after the value is reported as not imported."""
+    """Return a reader for one field with its unit."""
     read = quantity(part, field)
 
     def reads(written: str) -> dict[str, Any] | None:
-        text = brief(written)
-        value, remark = read(text), ""
-        if value is None and (found := _REMARK.fullmatch(text)):
-            value, remark = read(found["said"]), found["remark"].strip(" ()—–-")
-        return None if value is None else Told({field: value}, left=remark)
+        value = read(_TEMPLATE_REMARK.sub("", brief(written)))
+        return None if value is None else {field: value}
 
     return Reader(field, reads)
 
@@ -80,11 +77,8 @@ def waits(field: str) -> Reads:
     read = known.read_list
 
     def reads(written: str) -> dict[str, Any] | None:
-        text = brief(written)
-        values, remark = read(text), ""
-        if values is None and (found := _REMARK.fullmatch(text)):
-            values, remark = read(found["said"]), found["remark"].strip(" ()—–-")
-        return Told({field: values}, left=remark) if values else None
+        values = read(brief(written))
+        return {field: values} if values else None
 
     return reads
 
@@ -138,7 +132,7 @@ def alert_condition(written: str) -> dict[str, Any] | None:
     sign_first = re.match("(?i)over ", text)
     first, *others = _LASTING.split(text[5:] if sign_first else text, maxsplit=1)
     found = _ALERT.fullmatch(f"over {first}" if sign_first else first)
-    if not found or (found["unit"].strip() and not found["threshold"]):
+    if not found or (found["unit"].strip() and not found["threshold"]) or (first and identifier(first) is None):
         return None
     sign, unit, lasting = found["sign"], plain(found["unit"]), others[0] if others else None
     if sign in ("<=", ">=", "≤", "≥"):
@@ -186,7 +180,7 @@ def sampling(written: str) -> dict[str, Any] | None:
         share, _, rest = each.strip().partition("%")
         found = re.fullmatch(r"\s+in\s+(\S.*)", rest)
         percent = None if share.strip() == "—" else quantity(Sampling, "percent")(share)
-        if not found or (percent is None and share.strip() != "—"):
+        if not found or identifier(rest) is None or (percent is None and share.strip() != "—"):
             return None
         rows.append(Stated({"percent": percent, "environment": name(plain(found[1]))}))
     return {"sampling": rows}

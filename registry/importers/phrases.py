@@ -1,7 +1,9 @@
 """Reads names, choices and statuses as they are written in the design document."""
 
 import re
+import unicodedata
 from collections.abc import Iterable
+from http.client import responses
 from typing import Any, Literal, get_args
 
 from ..record import labels
@@ -13,29 +15,38 @@ from .fitting import kebab
 
 LivePart = Literal["retry", "circuit_breaker", "rate_limit", "timeouts"]
 CHOICES: dict[str, Any] = {"role": PartyRole, "limit_action": LimitAction, "policy": LivePart}
-ALSO = [
-    (r"refresh", "refresh_credentials_and_retry_once"),
-    (r"circuit|fail fast", "fail_fast"),
-    (r"^retry with", "retry_with_backoff"),
-    (r"retry-after|back ?off", "back_off_retry_after"),
-    (r"skip|idempotent", "skip_as_duplicate"),
-    (r"escalate", "escalate"),
-    (r"check (?:the )?resource|check .*\bid\b", "check_resource"),
-    (r"alert", "alert_and_stop"),
-    (r"fix request|fix the request", "fix_request"),
-    (r"429.*retry-after", "reject_with_retry_after"),
-    (r"429.*(?:immediately|at once)", "reject_immediately"),
-    (r"429.*contact", "reject_and_contact_support"),
-    (r"^no order", "none"),
-    (r"^strict", "strict"),
-    (r"^best.effort", "best_effort"),
-    (r"^https?$|^rest", "rest"),
-    (r"^kafka|^rabbitmq", "amqp"),
-    (r"^oauth", "oauth2_client_credentials"),
-    (r"^jwt|^bearer", "bearer_jwt"),
-    (r"^mtls|^mutual", "mtls"),
-]
-"""The words of the template, and common alternatives."""
+PHRASES = {
+    "synchronous": ("Synchronous (REST/gRPC)", "Synchronous (REST)", "Synchronous (gRPC)", "sync"),
+    "asynchronous": ("Asynchronous (Events/Queue)", "Asynchronous (Events)", "Asynchronous (Queue)", "async"),
+    "consumer": ("Consumer (caller)",),
+    "provider": ("Provider (server)",),
+    "rest": ("HTTP", "HTTPS", "REST API", "REST/HTTP"),
+    "amqp": ("RabbitMQ",),
+    "bearer_jwt": ("JWT", "Bearer", "Bearer token"),
+    "oauth2_client_credentials": ("OAuth 2.0 client credentials",),
+    "basic": ("Basic auth", "HTTP Basic"),
+    "fix_request": ("Log error, do NOT retry — fix request", "Log, do NOT retry — fix request"),
+    "refresh_credentials_and_retry_once": ("Refresh token, retry once",),
+    "check_resource": ("Log, do NOT retry — check resource ID",),
+    "skip_as_duplicate": ("Log, skip (idempotent)",),
+    "escalate": ("Log error, do NOT retry — escalate",),
+    "back_off_retry_after": ("Backoff per Retry-After header",),
+    "retry_with_backoff": ("Retry with exponential backoff",),
+    "fail_fast": ("Circuit breaker — fail fast", "Fail fast"),
+    "reject_with_retry_after": ("HTTP 429, Retry-After",),
+    "reject_immediately": ("HTTP 429 immediately",),
+    "strict": ("Strict order", "Strict ordering"),
+    "none": ("No ordering",),
+    "strong": ("Strong consistency",),
+    "eventual": ("Eventual consistency",),
+    "causal": ("Causal consistency",),
+}
+"""The template's phrases for each choice, and its other common names. Only a whole phrase selects a choice."""
+_QUALIFIER = re.compile(
+    r"[\s(](?:not|no|never|except|unless|only|if|but|or|else|otherwise|until|without)[\s)]", re.IGNORECASE
+)
+_REASONS = {reason.lower() for reason in responses.values()} | {"unprocessable entity", "unprocessable content"}
+_UNKNOWN = ("—", "n/a", "tbd", "tba", "todo", "unknown")
 
 
 def label(field: str) -> str:
@@ -48,9 +59,15 @@ def token(text: str) -> str | None:
     return text or None
 
 
+def identifier(text: str) -> str | None:
+    """Return the name of a thing unchanged, or None if it comes with a negation, a condition or an alternative."""
+    is_qualified = " " in text and _QUALIFIER.search(f" {text} ")
+    return None if is_qualified else text or None
+
+
 def name(text: str | None) -> str | None:
     """Return a valid slug unchanged, and convert other names to one."""
-    if text is None or text == "—":
+    if text is None or text.lower() in _UNKNOWN or identifier(text) is None:
         return None
     return text if re.fullmatch(r"[a-z0-9](?:[a-z0-9.-]*[a-z0-9])?", text) else kebab(text)
 
@@ -61,22 +78,18 @@ def exact(kind: Any, text: str) -> str | None:
     return next((str(each) for each in get_args(kind) if words in (each.lower(), labels.choice(each).lower())), None)
 
 
-def choice(kind: Any, text: str) -> str | None:
-    """Return the choice with this meaning, or None. Several choices separated by `|` mean that none is selected yet."""
-    if found := exact(kind, text):
-        return found
-    words, options = re.sub(r"\s+", " ", text).strip().lower(), get_args(kind)
-    if " | " in words:
-        return None
-    if found := meant(options, words):
-        return found
-    return next((str(each) for each in options if words.startswith(each.replace("_", " ").split(" ")[0])), None)
+def find_choice(options: Iterable[str], text: str) -> str | None:
+    """Return the choice that the whole text names, whatever its letter case and punctuation."""
+    letters = _normalize(text)
+    for option in options:
+        if letters in map(_normalize, (option, labels.choice(option), *PHRASES.get(option, ()))):
+            return option
+    return None
 
 
-def meant(options: Iterable[str], text: str) -> str | None:
-    """Return the choice that the words of the template, or common alternatives, stand for."""
-    known = frozenset(options)
-    return next((each for pattern, each in ALSO if each in known and re.search(pattern, text.lower())), None)
+def _normalize(text: str) -> str:
+    """Remove what only separates words. Other signs, such as `?` or `≠`, change the meaning."""
+    return re.sub(r"[\s_/,;:.()—–-]+", "", unicodedata.normalize("NFKC", text)).casefold()
 
 
 def flag(text: str) -> bool | None:
@@ -89,7 +102,10 @@ def status(text: str) -> str | None:
     if (text.isupper() and text.isalpha()) or "_" in text:
         return text
     # A single status may be followed by its name, such as 400 Bad Request.
-    plainly = re.sub(r"(?<=^...) [a-z' -]+$", "", "/".join(statuses(text)).replace("–", "-"))
+    plainly = "/".join(statuses(text)).replace("–", "-")
+    code, _, reason = plainly.partition(" ")
+    if reason in _REASONS:
+        plainly = code
     return plainly if re.fullmatch(r"[1-5](?:\d\d|xx)(?:[-/][1-5]\d\d)?", plainly) else None
 
 
@@ -99,7 +115,9 @@ def statuses(text: str) -> list[str]:
 
 
 _STRATEGY = re.compile(
-    r"(?P<kind>—|[\w -]+?)(?:(?: with| and|,) (?:(?P<share>\w+) )?jitter| (?P<without>without) jitter)?", re.IGNORECASE
+    r"(?P<kind>—|exponential|fixed|explicit)(?: back[ -]?off| delays?| intervals?)?"
+    r"(?:(?: with| and|,) (?:(?P<share>\w+) )?jitter| (?P<without>without) jitter)?\.?",
+    re.IGNORECASE,
 )
 
 
@@ -108,10 +126,8 @@ def strategy(text: str) -> dict[str, Any] | None:
     found = _STRATEGY.fullmatch(text.strip())
     if not found:
         return None
-    words, share = found["kind"].lower(), (found["share"] or "full").lower()
-    kind = next((each for each in ("exponential", "fixed", "explicit") if words.startswith(each)), None)
-    if kind is None and words != "—":
-        return None
+    kind = None if found["kind"] == "—" else found["kind"].lower()
+    share = (found["share"] or "full").lower()
     jitter = "none" if found["without"] or share == "no" else share
     return {"strategy": kind, "jitter": jitter if "jitter" in text.lower() else None}
 
@@ -120,6 +136,6 @@ def channel_and_target(written: str) -> dict[str, Any] | None:
     """Read an alert route, such as `PagerDuty checkout-on-call`."""
     first, _, rest = written.partition(" ")
     channel = exact(Channel, "e-mail" if first.lower() == "email" else first)
-    if channel is None and first != "—":
+    if (channel is None and first != "—") or identifier(written) is None:
         return None
     return {"channel": channel, "target": plain(rest)}

@@ -11,14 +11,19 @@ __all__ = ["max_retries", "retry_on", "statuses_of"]
 
 USUAL = (408, 425, 429, 500, 502, 503, 504)
 """The statuses in a range such as 5xx that are worth retrying. Others, such as 501 and 505, are permanent."""
-_PIECES = re.compile(
-    r"(?P<status>[1-5](?:[0-9]{2}|xx)(?:\s*[-–]\s*[1-5][0-9]{2})?(?![0-9]))|(?P<server>server errors?)"
-    r"|(?P<network>network errors?|connection (?:errors?|resets?|failures?)|time-?outs?)"
-    r"|(?P<never>(?:except|excluding|without|other than|(?:but )?(?:not|never|no)|do not|don['’]t)\b)"
-    r"|(?P<only>only\b)"
-    r"|(?:retry|retries|retried|on|for|after|in|case|of|all|any|every|and|or|if|when|but|the|http|status(?:es)?|codes?|"
-    r"errors?|responses?|answers?)\b|[\s,;/().]+"
+_STATUS = r"[1-5](?:[0-9]{2}|xx)(?: ?[-–] ?[1-5][0-9]{2})?"
+_NETWORK = r"network errors?|connection (?:errors?|resets?|failures?)|time-?outs?"
+_SEPARATOR = r"(?:,? (?:and|or) | ?[,/] ?)"
+_ITEM = rf"(?:(?:all|any|http) )?(?:{_STATUS}(?: errors?)?|server errors?|{_NETWORK})"
+_SENTENCE = re.compile(
+    rf"(?:retry )?(?:only )?(?:(?:on|for|after) )?(?P<retried>{_ITEM}(?:{_SEPARATOR}{_ITEM})*)?(?: only)?"
+    rf"(?:,? (?:except|excluding|but not) (?P<excepted>{_STATUS}(?:{_SEPARATOR}{_STATUS})*))?"
+    r"(?P<no_network>(?:, |(?<=on )|^)not? network errors)?\.?"
 )
+_ABOUT_ERRORS = re.compile(
+    rf"(?:\b(?:{_STATUS}|{_NETWORK}|errors?|retry|on|all|any|only|and|or|but|not?|never|except)\b|[\s,;/()])+"
+)
+"""Text that only lists errors. Even if it is not understood, it doesn't qualify the number of retries."""
 _CUT = re.compile(
     r"(?P<count>[^(,;]*?)\s*(?:[(,;]|(?<=[^\s])\s+[—–-]\s|\s(?=(?:only|on|for|retry|never|not|except|all|after|if|when|with)\b))"
     r"(?P<rest>.*)",
@@ -28,41 +33,45 @@ _ALL_TOLD = re.compile(r"([0-9]+)\s*(?:attempts?|tries|calls?|requests?)", re.IG
 _COUNT = of_field("max_retries", Retry.model_fields["max_retries"])
 
 
+def _expand(text: str) -> range:
+    """Return the statuses of `503`, `5xx` or `500-599`."""
+    low, _, high = text.replace(" ", "").replace("–", "-").partition("-")
+    return range(int(low.replace("xx", "00")), int(high or low.replace("xx", "99")) + 1)
+
+
 def statuses_of(text: str) -> list[int]:
     """Return a status such as `503`, or the usually retried ones in `5xx` or `500-599`."""
-    low, _, high = re.sub(r"\s", "", text.lower()).replace("–", "-").partition("-")
-    if not high and not low.endswith("xx"):
-        return [int(low)]
-    first, last = int(low.replace("xx", "00")), int(high or low.replace("xx", "99"))
-    return [each for each in USUAL if first <= each <= last]
+    codes = _expand(text)
+    return [code for code in codes if len(codes) == 1 or code in USUAL]
 
 
 def retry_on(text: str) -> Told | None:
-    """Read `500, 502, network errors` or `all 5xx except 501`. Return None if a word is unknown."""
-    found: dict[bool, list[int]] = {True: [], False: []}
-    network: bool | None = None
-    at, wanted, ranges = 0, True, []
-    while at < len(text):
-        piece = _PIECES.match(text.lower(), at)
-        if piece is None:
+    """Read a list, such as `500, 502, network errors`, or ranges with exceptions, such as `all 5xx except 501`."""
+    sentence = _SENTENCE.fullmatch(" ".join(text.lower().split()))
+    if sentence is None:
+        return None
+    retried = re.sub("server errors?", "5xx", sentence["retried"] or "")
+    written = re.findall(_STATUS, retried)
+    ranges = [codes for codes in map(_expand, written) if len(codes) > 1]
+    exceptions = {code for status in re.findall(_STATUS, sentence["excepted"] or "") for code in _expand(status)}
+    if not exceptions <= {code for codes in ranges for code in codes}:
+        return None
+    listed = (code for status in written for code in statuses_of(status))
+    statuses = [code for code in dict.fromkeys(listed) if code not in exceptions]
+    if written and not statuses:
+        return None
+    values, guesses = Told({"retry_on_statuses": statuses} if statuses else {}), []
+    if ranges:
+        guesses.append(f"the statuses were taken as {', '.join(map(str, statuses))}")
+    if sentence["no_network"]:
+        values["retry_on_network_errors"] = False
+    if re.search(_NETWORK, retried):
+        if sentence["no_network"]:
             return None
-        at = piece.end()
-        if written := piece["status"] or (piece["server"] and "5xx"):
-            found[wanted] += statuses_of(written)
-            ranges += [written] if wanted and re.search("xx|[-–]", written) else []
-        elif piece["network"]:
-            network = wanted
-        elif piece["never"] or piece["only"]:
-            wanted = bool(piece["only"])
-    kept = [each for each in found[True] if each not in found[False]]
-    told = Told({"retry_on_statuses": kept} if kept else {})
-    if network is not None:
-        told["retry_on_network_errors"] = network
-    if ranges and kept:
-        told.guessed = f"{', '.join(dict.fromkeys(ranges))} was taken as {', '.join(map(str, kept))}"
-    if found[False] and not found[True]:
-        told.left = f"{text.strip(' ()')} (name the statuses after which it is tried again)"
-    return told
+        values["retry_on_network_errors"] = True
+        guesses += [] if "network error" in retried else ["all network errors are retried, including timeouts"]
+    values.guessed = "; ".join(guesses)
+    return values or None
 
 
 def max_retries(text: str) -> Told | None:
@@ -75,7 +84,7 @@ def max_retries(text: str) -> Told | None:
         return None
     more = retry_on(rest) if rest else Told()
     if more is None:
-        return Told({"max_retries": value}, left=rest)
+        return Told({"max_retries": value}, left=rest) if _ABOUT_ERRORS.fullmatch(rest.lower()) else None
     more["max_retries"] = value
     return more
 

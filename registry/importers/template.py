@@ -15,7 +15,20 @@ from .fitting import url
 from .measures import alert_condition, breaker_threshold, measured, open_for, rotation, sampling, waits
 from .options import chosen
 from .parsed_values import Reader, Told
-from .phrases import CHOICES, channel_and_target, choice, exact, flag, label, name, status, statuses, strategy, token
+from .phrases import (
+    CHOICES,
+    channel_and_target,
+    exact,
+    find_choice,
+    flag,
+    identifier,
+    label,
+    name,
+    status,
+    statuses,
+    strategy,
+    token,
+)
 from .retries import max_retries, retry_on
 
 Values = dict[str, Any]
@@ -36,13 +49,13 @@ def option(field: str, kind: Any) -> Reads:
     """Return a reader for a choice, which can stand alone or be marked among the options of the template."""
 
     def reads(written: str) -> Values | None:
-        value = choice(kind, plain(chosen(written)))
+        value = find_choice(get_args(kind), plain(chosen(written)))
         return None if value is None else {field: value}
 
     return Reader(field, reads)
 
 
-def many(field: str, read: Callable[[str], Any] = token) -> Reads:
+def many(field: str, read: Callable[[str], Any] = identifier) -> Reads:
     """Return a reader for a field with a list."""
 
     def reads(written: str) -> Values | None:
@@ -60,7 +73,7 @@ def derived(written: str) -> Values | None:
 def direction(written: str) -> Values | None:
     """Read `consumer → provider`."""
     sides = re.split(r"\s*(?:→|->|⇒|=>)\s*", brief(written))
-    if len(sides) != 2:
+    if len(sides) != 2 or None in map(identifier, sides):
         return None
     return {key: found for key, side in zip(("consumer", "provider"), sides, strict=True) if (found := name(side))}
 
@@ -69,7 +82,7 @@ def idempotency(written: str) -> Values | None:
     """Read `YES — use Idempotency-Key header`."""
     words = r"(YES|NO|—|-)?(?:,?\s*(?:—\s+|-\s+|\()?(?:use|via|with)\s+(?:an? |the )?(.*?)(?: header)?\)?)?"
     found = re.fullmatch(words, chosen(written).strip(), re.IGNORECASE | re.DOTALL)
-    if not found:
+    if not found or (found[2] and identifier(found[2]) is None):
         return None
     answer = {"yes": True, "no": False}.get((found[1] or "").lower())
     return {"idempotent": answer, "idempotency_header": plain(found[2] or "")}
@@ -80,7 +93,7 @@ def endpoint(written: str) -> Values | None:
     line = written[1:-1] if written.startswith("`") and written.endswith("`") else written
     verb, _, path = line.partition(" ")
     method = verb.upper() if verb.upper() in get_args(contracts.Method) else None
-    if method is None and verb != "—":
+    if (method is None and verb != "—") or identifier(line) is None:
         return None
     if host := re.match(r"https?://[^/\s]+", path):
         left = f"{host[0]} (write it under Base URLs, with its environment)"
@@ -231,22 +244,22 @@ TABLES: dict[str, tuple[str, dict[str, Reads]]] = {
     "topics": (
         "topics",
         {
-            "topic/queue": one("name"),
+            "topic/queue": one("name", identifier),
             "kind": option("kind", topics.TopicKind),
-            "broker": one("broker"),
+            "broker": one("broker", identifier),
             "partitions": measured(topics.Topic, "partitions"),
             "replicas": measured(topics.Topic, "replication_factor"),
             "retention": measured(topics.Topic, "retention"),
-            "key": one("key"),
+            "key": one("key", identifier),
             "consumers": many("consumer_groups"),
-            "producer": one("producer"),
-            "dead letters": one("dead_letter"),
+            "producer": one("producer", identifier),
+            "dead letters": one("dead_letter", identifier),
         },
     ),
     "ordering": (
         "ordering",
         {
-            "integration": one("topic"),
+            "integration": one("topic", identifier),
             "ordering": option("guarantee", ordering.Guarantee),
             "scope": one("scope"),
             "notes": one("notes"),

@@ -1,15 +1,16 @@
 """Templates for design records, and default settings for values that are not stated. The files are read once."""
 
 import functools
+import operator
 import re
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
 from pathlib import Path
-from typing import Any
+from typing import Any, cast
 
 import yaml
 
-from ..record import documents
+from ..record import DesignRecord, documents, pointers
 from ..record.base import MAX_LIST_LENGTH
 
 __all__ = ["TEMPLATES", "Template", "completed", "template"]
@@ -31,8 +32,8 @@ class Template:
         return completed(_named(self.record, slug), slug)
 
 
-def completed(document: dict[str, Any], slug: str) -> dict[str, Any]:
-    """Add default settings to `document` where it states nothing. Stated values are kept."""
+def completed(document: dict[str, Any], slug: str, questions: Iterable[str] = ()) -> dict[str, Any]:
+    """Add default settings to `document` where it states nothing, except at the pointers in `questions`."""
     usual = _named(_usual(), slug)
     kind = document.get("overview", {}).get("type", "")
     whole: dict[str, Any] = _filled(document, usual["records"].get(kind, {}))
@@ -44,8 +45,23 @@ def completed(document: dict[str, Any], slug: str) -> dict[str, Any]:
         whole["monitoring"].setdefault("alert_routes", [route])
     if kind in ("asynchronous", "bidirectional"):
         whole |= _of_topics(whole, usual["topics"])
-    made: dict[str, Any] = documents.dump(documents.parse(whole))
-    return made
+    stated, record = documents.parse(document), documents.parse(whole)
+    whole = documents.dump(record)
+    for pointer in questions:
+        _remove_defaults(whole, record, stated, pointer)
+    result: dict[str, Any] = documents.dump(documents.parse(whole))
+    return result
+
+
+def _remove_defaults(document: dict[str, Any], record: DesignRecord, stated: DesignRecord, pointer: str) -> None:
+    """Set a value of `document`, which is the data of `record`, back to the stated one."""
+    try:
+        *steps, last = pointers.location(record, pointer)
+        parent = functools.reduce(operator.getitem, steps, cast("Any", document))
+        parent[last] = documents.dump(pointers.resolve(stated, pointer))
+    except (KeyError, TypeError, ValueError):
+        # The part has no name or no values, so it has no defaults either.
+        return
 
 
 def _contract(contract: dict[str, Any], usual: Mapping[str, Any]) -> dict[str, Any]:

@@ -199,7 +199,7 @@ def test_rows_are_pasted_and_taken_back_without_javascript(
     client.force_login(ann)
     typed = browsing.form(client.get(PARTIES), "sheet")
     assert typed["pasted.parties"] == ""
-    copied = "Role\tSystem\nConsumer (the caller)\tbroker\nprovider\tledger\n"
+    copied = "Role\tSystem\nConsumer (caller)\tbroker\nprovider\tledger\n"
     page = client.post(PARTIES, typed | {"act": "paste:parties", "pasted.parties": copied})
     after = browsing.form(page, "sheet")
     assert [after[f"parties.{row}.system"] for row in range(4)] == [
