@@ -155,7 +155,7 @@ def _listed(revision: Revision) -> ApiDescriptions:
         )
         for each in Description.objects.of(revision)
     ]
-    verdict = verdicts.Verdict() if revision.approved_at else verdicts.judge_draft(revision)
+    verdict = verdicts.Verdict() if revision.approved_at else verdicts.judge_draft(revision.based_on, revision)
     not_compared = [f"Not compared: {sentence}" for sentence in verdict.not_compared]
     # Released clients only read `breaking_changes`, and must not take an unknown effect for a harmless one.
     breaking = verdict.breaking + not_compared

@@ -144,8 +144,9 @@ def _shape(step: plans.Step) -> PlanStep:
     verdict, difference = verdicts.Verdict(), None
     if step.file:
         record = step.file.record
-        verdict = verdicts.judge_records(in_force and in_force.record, record)
-        difference = records.difference_shape(old, record, "file", verdicts.judge_records(old and old.record, record))
+        verdict = verdicts.judge_records(in_force.record if in_force else None, record)
+        since_newest = verdicts.judge_records(old.record if old else None, record)
+        difference = records.difference_shape(old, record, "file", since_newest)
     return PlanStep(
         path=step.path,
         slug=step.slug,

@@ -8,7 +8,7 @@ from datetime import datetime
 from django.db.models import Count, Max, Min
 
 from registry.diff import compare
-from registry.models import Integration, Release, Review, Revision, SignOff, version_of
+from registry.models import Integration, Release, Review, Revision, SignOff
 from registry.services.authoring import verdicts
 
 UNREAD = ("document", "section_hashes", "findings", "justifications", "requirement")
@@ -82,7 +82,7 @@ def _size(integration: Integration, revision: Revision) -> Size | None:
     if revision.state == Revision.State.DRAFT and current is not None and current.pk == revision.pk:
         base = integration.in_force
         changes = compare(base.record if base else None, current.record)
-        verdict = verdicts.judge(base and version_of(base), version_of(current))
+        verdict = verdicts.judge_draft(base, current)
         return Size(sum(each.kind != "reformatted" for each in changes), verdict.name)
     last = max(revision.reviews.all(), key=lambda each: each.round, default=None)
     if last is None or last.changed_fields is None:

@@ -116,7 +116,7 @@ def _submit_page(
         "notice": notice,
         "signers": signers(preview, preview.minimums),
         "requirement": requirement,
-        "verdict": verdicts.judge(base and version_of(base), version_of(draft)),
+        "verdict": verdicts.judge_draft(base, draft),
         "impact": across.impact_of(draft, base.record if base else None, draft.record),
         **_difference(integration, base, draft.version, draft.record),
     }
@@ -328,7 +328,7 @@ class LastSignature:
 def judge_review(review: Review) -> verdicts.Verdict:
     """Judge the text of a round against the version that was in force."""
     base = review.revision.based_on
-    return verdicts.judge(base and version_of(base), Version(review.version, review.revision, review))
+    return verdicts.judge(version_of(base) if base else None, Version(review.version, review.revision, review))
 
 
 def last_signature(shown: Review, verdict: verdicts.Verdict) -> LastSignature:

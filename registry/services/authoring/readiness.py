@@ -24,7 +24,7 @@ def of(draft: Revision) -> Readiness:
     found = revisions.findings(draft)
     justifications = last_justifications(draft.integration, found)
     still_open = [each for each in found if each.severity != Severity.HINT and each.key not in justifications]
-    return Readiness(verdicts.judge_draft(draft), still_open, justifications)
+    return Readiness(verdicts.judge_draft(draft.based_on, draft), still_open, justifications)
 
 
 def last_justifications(integration: Integration, found: list[Finding]) -> dict[str, str]:

@@ -58,6 +58,6 @@ def judge(old: Version | None, new: Version) -> Verdict:
     return verdict
 
 
-def judge_draft(draft: Revision) -> Verdict:
-    """Judge the changes of a version since the one that it is based on."""
-    return judge(draft.based_on and version_of(draft.based_on), version_of(draft))
+def judge_draft(base: Revision | None, draft: Revision) -> Verdict:
+    """Judge the current text of a version against `base`, the version in force."""
+    return judge(version_of(base) if base else None, version_of(draft))

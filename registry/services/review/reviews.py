@@ -23,7 +23,6 @@ from registry.models import (
     SignOff,
     Thread,
     Visit,
-    version_of,
 )
 from registry.permissions import RoleOffer
 from registry.record import SECTIONS, DesignRecord
@@ -184,7 +183,7 @@ def _approve(
     """
     previous = integration.in_force
     before = {"state": integration.state, "version": previous and previous.version}
-    verdict = verdicts.judge(previous and version_of(previous), version_of(revision))
+    verdict = verdicts.judge_draft(previous, revision)
     revision.major, revision.minor = approved_version(previous, revision, verdict)
     if previous is not None:
         previous.state = Revision.State.SUPERSEDED

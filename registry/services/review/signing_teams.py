@@ -49,11 +49,12 @@ class _Side:
         self.new_teams = _find_responsible_teams(new_parties, owners)
         self.old_teams = _find_responsible_teams(old_parties, owners)
         self.old_teams |= {party.team for party in old_parties if party.team} - self.named_teams
-        self.unnamed_owners = {
-            owners[party.system]: party.system
-            for party in new_parties
-            if party.system in owners and party.team != owners[party.system]
-        }
+        self.unnamed_owners: dict[str, str | None] = {}
+        """The owners that the record doesn't name for their system, each with such a system."""
+        for party in new_parties:
+            owner = owners.get(party.system or "")
+            if owner and owner != party.team:
+                self.unnamed_owners[owner] = party.system
 
     @property
     def is_usual(self) -> bool:

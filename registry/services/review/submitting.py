@@ -12,7 +12,7 @@ from registry import permissions, scoping
 from registry.diff import compare
 from registry.errors import Invalid
 from registry.live.document import compile_settings
-from registry.models import Environment, Integration, Person, Review, Revision, version_of
+from registry.models import Environment, Integration, Person, Review, Revision
 from registry.models.releases import MAX_BODY_SIZE
 from registry.record import DesignRecord, documents
 from registry.record.findings import Finding, Problem, Severity
@@ -82,7 +82,7 @@ def submit(
 def _size(base: Revision | None, revision: Revision) -> dict[str, Any]:
     """Return the size of the change, for the history of the review."""
     changes = compare(base.record if base else None, revision.record)
-    verdict = verdicts.judge(base and version_of(base), version_of(revision))
+    verdict = verdicts.judge_draft(base, revision)
     return {
         "changed_fields": sum(each.kind != "reformatted" for each in changes),
         "is_breaking": bool(verdict.breaking),

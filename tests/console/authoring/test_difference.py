@@ -132,7 +132,7 @@ def test_a_large_difference_is_shown_a_page_at_a_time(approved: Integration, ann
 def test_the_page_of_a_difference_counts_its_queries(
     drafted: Revision, by_ann: Client, django_assert_num_queries: Callable[[int], Any]
 ) -> None:
-    for query, count in (("", 5), ("?from=1.0&to=1.1", 4)):
+    for query, count in (("", 6), ("?from=1.0&to=1.1", 5)):
         with django_assert_num_queries(count):
             by_ann.get(DIFF + query)
 

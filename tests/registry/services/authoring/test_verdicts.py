@@ -2,6 +2,7 @@
 
 import copy
 import json
+from typing import Any
 
 import pytest
 
@@ -9,7 +10,7 @@ from registry import permissions
 from registry.definitions import schema_effects
 from registry.diff import changes
 from registry.importers import Folder
-from registry.models import Description, Integration, Review
+from registry.models import Description, Integration, Review, Revision
 from registry.record import documents
 from registry.services.authoring import description_updates, readiness, revisions, verdicts
 from registry.services.review import approvals, reviews, submitting
@@ -18,7 +19,7 @@ from tests.api.conftest import speak as speak
 
 PAGES = "/integrations/orders-to-payments"
 MONEY = {"type": "object", "required": ["cents"], "properties": {"cents": {"type": "integer"}}}
-API = {
+API: dict[str, Any] = {
     "openapi": "3.1.0",
     "info": {"title": "Payments", "version": "1"},
     "servers": [{"url": "https://payments.example.com/v1"}],
@@ -72,7 +73,7 @@ def judge_sync(integration, ann, sign, monkeypatch):
             # The findings of an imported contract are not the subject here.
             patch.setattr(submitting, "_refuse_errors", lambda findings: None)
             states.approved(submit(sync(old, ann, **options), ann), sign)
-        return verdicts.judge_draft(sync(new, ann, **options))
+        return readiness.of(sync(new, ann, **options)).verdict
 
     return judge
 
@@ -249,7 +250,7 @@ def test_reviewers_see_the_verdict_of_sync(
     judge_sync, ann, zoe, sign, client, speak, path, value, in_inbox, on_pages, version
 ):
     judge_sync(API, edit(API, path, value))
-    draft = Integration.objects.get().current
+    draft = Revision.objects.latest("number")
     assert not readiness.of(draft).is_ready
     [sentence] = speak(ann).get(f"/api/v1{PAGES}/descriptions").json()["breaking_changes"]
     assert sentence.endswith(on_pages)
@@ -260,18 +261,18 @@ def test_reviewers_see_the_verdict_of_sync(
         text = client.get(f"{PAGES}/{page}").text
         assert on_pages in text
         assert "No differences" not in text
-    assert states.approved(review, sign).in_force.version == version
+    assert states.approved(review, sign).revisions.latest("number").version == version
 
 
 def test_description_that_an_earlier_release_saved_is_not_compared(judge_sync):
     judge_sync(API, edit(API, ("info", "version"), "2"))
-    draft = Integration.objects.get().current
+    draft = Revision.objects.latest("number")
     Description.objects.filter(revision=draft).delete()
     Description.objects.create(
         **Description.objects.values("integration_id", "name", "sha256", "saved_by_id", "saved_at").get(),
         revision=draft,
     )
-    assert verdicts.judge_draft(draft).not_compared == [
+    assert readiness.of(draft).verdict.not_compared == [
         "payments-api: changes to the API description outside the record."
     ]
 
@@ -279,12 +280,12 @@ def test_description_that_an_earlier_release_saved_is_not_compared(judge_sync):
 def test_changed_description_does_not_match_a_rule_for_other_sections(judge_sync, ann, ada):
     judge_sync(API, edit(API, (*POST, "parameters"), [*PARAMETERS, TENANT]))
     approvals.save_rule(name="Alerts", weight=1, within=["monitoring"], minimums={"author": 1, "approver": 1}, by=ada)
-    assert submit(Integration.objects.get().current, ann).requirement["rule"] == ""
+    assert submit(Revision.objects.latest("number"), ann).requirement["rule"] == ""
 
 
 def test_signature_is_not_carried_over_a_changed_description(judge_sync, ann, cora, sign):
     judge_sync(API, edit(API, ("info", "version"), "2"))
-    review = submit(Integration.objects.get().current, ann)
+    review = submit(Revision.objects.latest("number"), ann)
     sign(review, "consumer_lead")
     reviews.withdraw(review, by=ann, reason="One more change")
     submit(sync(edit(API, (*POST, "parameters"), [*PARAMETERS, TENANT]), ann), ann)

@@ -5,7 +5,7 @@ from django.test import Client
 
 from registry import permissions
 from registry.errors import NotAllowed
-from registry.models import Integration, Membership, Notice, Review, Role, System
+from registry.models import Integration, Membership, Notice, Review, Role, System, Team
 from registry.services.authoring import revisions
 from registry.services.catalogue import entries
 from registry.services.review import approvals, reviews, submitting
@@ -28,7 +28,7 @@ def tess(catalog, ada):
 
 def submit(author, **sections):
     integration = Integration.objects.get()
-    draft = integration.current if integration.in_force is None else revisions.start_draft(integration, by=author)
+    draft = revisions.start_draft(integration, by=author) if integration.in_force else integration.revisions.get()
     draft = revisions.save(draft, draft.document | sections, by=author, if_match=draft.etag)
     justifications = {finding.key: "Agreed." for finding in revisions.findings(draft)}
     return submitting.submit(draft, by=author, if_match=draft.etag, change_note="Change", justifications=justifications)
@@ -47,7 +47,7 @@ def find_waiting(review, *people):
 
 
 def give_payments_to_treasury():
-    System.objects.filter(slug="payment-service").update(team=System.objects.get(slug="ledger").team)
+    System.objects.filter(slug="payment-service").update(team=Team.objects.get(slug="treasury"))
 
 
 @pytest.mark.parametrize(
@@ -86,7 +86,7 @@ def test_owner_in_the_catalogue_signs_instead_of_the_named_team(draft, ann, paul
 
 def test_removed_team_and_its_successor_both_sign(approved, ann, ada, paul, tess, sign, client):
     second_lead = landscape.person("tom", "Tom Trent")
-    Membership.objects.create(team=System.objects.get(slug="ledger").team, person=second_lead, is_lead=True)
+    Membership.objects.create(team=Team.objects.get(slug="treasury"), person=second_lead, is_lead=True)
     give_payments_to_treasury()
     review = submit(ann, parties=[CONSUMER, PROVIDER | {"team": "treasury"}])
     assert review.minimums == ALL_FIVE | {"provider_lead": 2}
@@ -111,7 +111,7 @@ def test_added_team_cannot_sign_in_place_of_the_team_that_stays(approved, ann, p
 
 def test_spare_signature_can_come_from_a_team_that_has_signed(approved, ann, ada, paul, tess):
     approvals.save_rule(name="Three", weight=10, minimums={"author": 1, "provider_lead": 3, "approver": 1}, by=ada)
-    team = System.objects.get(slug="ledger").team
+    team = Team.objects.get(slug="treasury")
     others = [landscape.person(name, name.title()) for name in ("tom", "tim")]
     Membership.objects.bulk_create(Membership(team=team, person=person, is_lead=True) for person in others)
     review = submit(ann, parties=[CONSUMER, PROVIDER, TREASURY])
