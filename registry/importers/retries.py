@@ -57,7 +57,7 @@ def retry_on(text: str) -> Told | None:
     if not exceptions <= {code for codes in ranges for code in codes}:
         return None
     listed = (code for status in written for code in statuses_of(status))
-    statuses = [code for code in dict.fromkeys(listed) if code not in exceptions]
+    statuses = [code for code in listed if code not in exceptions]
     if written and not statuses:
         return None
     values, guesses = Told({"retry_on_statuses": statuses} if statuses else {}), []

@@ -39,6 +39,8 @@ def judge(old: Version | None, new: Version) -> Verdict:
         return Verdict()
     verdict = judge_records(old.record, new.record)
     first, last = sorted((old.revision.number, new.revision.number))
+    if first == last:
+        return verdict
     descriptions = Description.objects.filter(
         integration=new.revision.integration_id, revision__number__gt=first, revision__number__lte=last
     )

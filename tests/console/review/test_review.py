@@ -149,7 +149,7 @@ def test_the_review_page_counts_its_queries(
     browser = as_(cora)
     with django_assert_num_queries(29):
         assert browser.get(REVIEW).status_code == 200
-    with django_assert_num_queries(13):
+    with django_assert_num_queries(12):
         assert browser.get(sign_url("consumer_lead")).status_code == 200
 
 
