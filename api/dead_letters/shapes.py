@@ -86,6 +86,10 @@ class Letter(Shape):
     """Why the broker or consumer set it aside, from the headers."""
     message: str
     """The error message, from the headers."""
+    origin_conflict: str | None
+    """Where it failed, if that isn't the source's topic: a redrive skips it. Empty if the two agree, null if the
+    headers allow no comparison.
+    """
     event_type: str
     """The CloudEvents type. Empty if unknown."""
     schema_problem: str | None
@@ -117,9 +121,9 @@ class LetterHeader(Shape):
     name: str
     """The header's name."""
     value: str
-    """The value as text. Dots if it is masked."""
+    """The value as text, with dots in place of what is masked."""
     hidden: bool
-    """Whether the value is masked."""
+    """Whether the value, or a part of it, is masked."""
 
 
 class LetterPayload(Shape):
@@ -204,7 +208,7 @@ class RedriveProgress(Shape):
     uncertain: int
     """Sent, but not known to have arrived."""
     skipped: int
-    """Left out because of the design."""
+    """Left out because of the design, or because they failed elsewhere than in the destination."""
     cancelled: int
     """Cancelled before they were sent."""
     came_back: int

@@ -7,13 +7,14 @@ LETTERS = """
 INSERT INTO registry_deadletter (
     source_id, group_id, id_kind, identity, wire_id, ordering_key, state, version, moved_at, why, reason,
     error_class, message, origin, attempts, event_type, content_type, schema_problem, position, partition, size, facts,
-    died_at, harvested_at, redrive_count)
+    died_at, harvested_at, redrive_count, is_stale)
 SELECT %(source)s, groups[1 + n %% array_length(groups, 1)], 'offset', n::text, 'evt-' || n, 'order-' || n / 4,
     CASE WHEN n %% 20 = 0 THEN 'open' WHEN n %% 97 = 0 THEN 'parked' WHEN n %% 499 = 0 THEN 'uncertain'
         ELSE 'presumed_resolved' END,
     1, now(), '', 'rejected', 'Error' || n %% array_length(groups, 1), 'POST /payments answered 503 after ' || n %% 900
         || ' ms', 'orders.events', 3, 'order.placed', 'application/json', NULL, n::text, '', 120,
-    jsonb_build_object('customer', 'c-' || n %% 5000), now() - make_interval(secs => %(last)s - n), now(), 0
+    jsonb_build_object('customer', 'c-' || n %% 5000), now() - make_interval(secs => %(last)s - n), now(), 0,
+    false
 FROM generate_series(%(first)s, %(last)s) n,
     (SELECT array_agg(id ORDER BY id) groups FROM registry_deadlettergroup WHERE source_id = %(source)s) known
 """

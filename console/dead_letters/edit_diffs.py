@@ -1,6 +1,7 @@
 """Edits of a message as shown on its pages: who made them, when and why, with the changes marked."""
 
 from collections.abc import Iterable, Mapping
+from contextlib import suppress
 from dataclasses import dataclass
 
 from django.utils.html import escape, format_html
@@ -11,7 +12,10 @@ from console.changes import lines, words
 from console.changes.alignment import Budget
 from console.changes.html import Room, marked
 from console.comparison import SIGNS
+from registry.dead_letters import payloads
 from registry.dead_letters.edits.edit_diff import EditDiff, HeaderChange
+from registry.dead_letters.hidden_values import HiddenValues
+from registry.errors import Conflict
 from registry.models import DeadLetter, PayloadEdit
 
 MAX_MARKED_LENGTH = 2_000
@@ -46,17 +50,26 @@ class Edited:
     rows: tuple[Row, ...] | None
     is_newest: bool
     is_new_event: bool
+    reason: str
+    schema_problem: str
+    """The reason and the problem are without hidden values."""
 
 
-def edited(letter: DeadLetter, edits: Iterable[PayloadEdit], found: Mapping[int, EditDiff]) -> list[Edited]:
+def edited(
+    letter: DeadLetter, edits: Iterable[PayloadEdit], found: Mapping[int, EditDiff], hidden: HiddenValues
+) -> list[Edited]:
     """Return the edits of a message in the given order, which must be newest first."""
-    budget = Budget()
+    budget, wire_id = Budget(), letter.wire_id
+    with suppress(Conflict):
+        wire_id = payloads.open_wire_id(letter)
     return [
         Edited(
             each,
             rows(found[each.pk], budget) if each.pk in found else None,
             is_newest=not place,
-            is_new_event=each.wire_id != letter.wire_id,
+            is_new_event=each.wire_id != wire_id,
+            reason=hidden.redact(each.reason),
+            schema_problem=hidden.redact(each.schema_problem or ""),
         )
         for place, each in enumerate(edits)
     ]

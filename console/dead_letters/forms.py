@@ -13,6 +13,7 @@ KINDS_HELP = (
     "RabbitMQ: quorum, classic or stream. Redis Streams: the field that contains the body, if its name is not “body”."
     " Leave empty for other brokers."
 )
+LISTS = ("masked", "searchable", "origin_aliases")
 POLICIES = (("", "As in the design"), *DeadLetterSource.UnknownPolicy.choices)
 
 
@@ -75,19 +76,39 @@ class KeepingForm(forms.Form):
         help_text="Messages that don't fail again within this time are presumed processed.",
     )
     unknown_policy = forms.ChoiceField(choices=POLICIES, required=False, label="When delivery is uncertain")
+    origin_aliases = forms.CharField(
+        required=False,
+        widget=forms.Textarea(attrs={"rows": 2, "spellcheck": "false"}),
+        label="Other origins",
+        help_text="Messages that failed elsewhere than in the topic are not redriven. List other topics, queues or"
+        " exchanges whose messages belong to it. Names such as orders-retry-1000 needn't be listed. One per line.",
+    )
+    partitioner = forms.ChoiceField(
+        choices=DeadLetterSource.Partitioner.choices, required=False, label="Kafka partition"
+    )
 
     units = {"retention_days": "days", "max_redrives": "times", "returns_within_seconds": "seconds"}
 
     @staticmethod
     def initial_of(source: DeadLetterSource) -> dict[str, Any]:
-        names = ("retention_days", "max_redrives", "returns_within_seconds", "unknown_policy", "is_active")
-        lines = {name: "\n".join(getattr(source, name)) for name in ("masked", "searchable")}
+        names = (
+            "retention_days",
+            "max_redrives",
+            "returns_within_seconds",
+            "unknown_policy",
+            "partitioner",
+            "is_active",
+        )
+        lines = {name: "\n".join(getattr(source, name)) for name in LISTS}
         return {name: getattr(source, name) for name in names} | lines
 
     def as_said(self) -> dict[str, Any]:
         """Return the values as the service expects them."""
         given = self.cleaned_data
-        return given | {name: given[name].splitlines() for name in ("masked", "searchable")}
+        values = given | {name: given[name].splitlines() for name in LISTS}
+        if not values.get("partitioner"):
+            values.pop("partitioner", None)
+        return values
 
 
 class KeptForm(KeepingForm):
@@ -102,6 +123,8 @@ class KeptForm(KeepingForm):
     def __init__(self, posted: QueryDict | None, *, source: DeadLetterSource) -> None:
         super().__init__(posted, initial=self.initial_of(source))
         self.source = source
+        if source.broker.kind != Broker.Kind.KAFKA:
+            del self.fields["partitioner"]
         for field in self.fields.values():
             field.show_hidden_initial = True
 

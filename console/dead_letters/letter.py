@@ -23,6 +23,7 @@ from console.people import signed_in
 from registry import permissions
 from registry.dead_letters import actions, edits, sources
 from registry.dead_letters.edits import EditedMeanwhile, Start
+from registry.dead_letters.hidden_values import HiddenValues
 from registry.dead_letters.masking import MAX_SHOWN_LENGTH, ShownHeader
 from registry.dead_letters.redrives.route import Clause, route_of
 from registry.errors import DomainError
@@ -41,7 +42,7 @@ BLANK_ROWS = 2
 TRACEPARENT = re.compile(r"[0-9a-f]{2}-([0-9a-f]{32})-[0-9a-f]{16}-[0-9a-f]{2}")
 """The header of W3C Trace Context, with the ID of the trace."""
 State = DeadLetter.State
-DECIDED_ON = (State.OPEN, State.UNCERTAIN, State.PARKED, State.ARCHIVED)
+DECIDED_ON = (State.OPEN, State.UNCERTAIN, State.PARKED, State.ARCHIVED, State.PRESUMED_RESOLVED)
 """The states in which a user can decide about a message and give a reason."""
 
 
@@ -203,11 +204,12 @@ def _whole(held: DeadLetter, by: Person) -> dict[str, Any]:
         "tracing": design.record.monitoring.tracing if design else None,
         "hidden": [(path, visible_text.named(path)) for path in shown.hidden[:MAX_HIDDEN]],
         "moves": letter_history.steps(held.moves.select_related("by").order_by("-version")[:MAX_MOVES]),
-        "notes": held.notes.select_related("by")[:MAX_NOTES],
-        "edits": _edits(held, by),
+        "notes": [(note, shown.values.redact(note.text)) for note in held.notes.select_related("by")[:MAX_NOTES]],
+        "edits": _edits(held, shown.values, by),
         "tries": [(each, letter_history.outcome(each)) for each in tries.order_by("-number")[:MAX_MOVES]],
         "lineage": _lineage(held),
         "may_redrive": permissions.may_redrive(by),
+        "may_reopen": held.state in actions.REOPENS and shown.form != "gone",
         "is_decided_on": held.state in DECIDED_ON,
         "may_reveal": permissions.may_reveal(by),
     }
@@ -227,12 +229,13 @@ def _lineage(held: DeadLetter) -> list[DeadLetter]:
     return rows if len(rows) > 1 else []
 
 
-def _edits(held: DeadLetter, by: Person) -> list[Edited]:
+def _edits(held: DeadLetter, hidden: HiddenValues, by: Person) -> list[Edited]:
     """Return the edits, newest first. The newest one includes its changes."""
     made: Any = held.edits.select_related("by").order_by("-pk")
     newest = list(made[:MAX_COMPARED])
     older = made.defer("body", "headers")[MAX_COMPARED:MAX_EDITS] if len(newest) == MAX_COMPARED else []
-    return edit_diffs.edited(held, [*newest, *older], edits.edit_diffs_of(held, newest, by=by) if newest else {})
+    diffs = edits.edit_diffs_of(held, newest, by=by) if newest else {}
+    return edit_diffs.edited(held, [*newest, *older], diffs, hidden)
 
 
 def _form(held: DeadLetter, start: Start, *, seen: int, posted: QueryDict | None = None) -> dict[str, Any]:

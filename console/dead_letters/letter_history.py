@@ -27,6 +27,7 @@ OPENED: Mapping[str, str] = {
     State.UNCERTAIN: "not delivered",
     State.PARKED: "reopened",
     State.ARCHIVED: "reopened",
+    State.PRESUMED_RESOLVED: "reopened",
 }
 OUTCOMES: Mapping[str, str] = {
     Tried.CLAIMED: "being sent",

@@ -183,7 +183,7 @@ def _seconds(by: Person) -> list[Person]:
 
 def _edits(held: DeadLetterSource, selector: Selector) -> list[PayloadEdit]:
     """Return the newest edits of the messages that would be sent."""
-    chosen = selector.of(held).of_state(DeadLetter.State.OPEN).values("pk")
+    chosen = selector.of(held).of_state(DeadLetter.State.OPEN).exclude(origin_conflict__gt="").values("pk")
     return list(edits.newest(chosen)[:MAX_NAMED])
 
 

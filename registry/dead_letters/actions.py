@@ -12,7 +12,16 @@ from registry import permissions
 from registry.dead_letters import ledger, masking, payloads
 from registry.dead_letters.masking import Shown
 from registry.errors import Conflict, NotAllowed
-from registry.models import DeadLetter, DeadLetterSource, LetterMove, LetterNote, Person, RedriveItem, RedriveJob
+from registry.models import (
+    DeadLetter,
+    DeadLetterSource,
+    LetterMove,
+    LetterNote,
+    Payload,
+    Person,
+    RedriveItem,
+    RedriveJob,
+)
 from registry.services import locks
 from registry.services.audit import events
 from registry.services.text import MAX_REMARK_LENGTH, Reading, browsed, fitted
@@ -27,7 +36,7 @@ MAX_TOLD = 100
 """The maximum number of messages an audit event lists. The event always states the total."""
 State = DeadLetter.State
 PARKS = (State.OPEN,)
-REOPENS = (State.PARKED, State.ARCHIVED)
+REOPENS = (State.PARKED, State.ARCHIVED, State.PRESUMED_RESOLVED)
 ARCHIVES = (State.OPEN, State.PARKED)
 DISCARDS = (State.OPEN, State.PARKED, State.ARCHIVED)
 Item = RedriveItem.State
@@ -47,7 +56,16 @@ def park(source: DeadLetterSource, keys: Iterable[int], *, why: str, by: Person)
 
 @transaction.atomic
 def reopen(source: DeadLetterSource, keys: Iterable[int], *, why: str, by: Person) -> int:
-    """Reopen parked and archived messages. Return how many were reopened."""
+    """Reopen parked, archived and presumably resolved messages whose content is stored. Return how many."""
+    permissions.require_letter_editor(by)
+    keys = set(keys)
+    locks.integration(source.integration_id)
+    presumed = DeadLetter.objects.filter(source=source, pk__in=keys, state=State.PRESUMED_RESOLVED).order_by("pk")
+    presumed_keys = set(presumed.select_for_update(no_key=True).values_list("pk", flat=True))
+    deleted = presumed_keys - set(Payload.objects.filter(letter__in=presumed_keys).values_list("letter", flat=True))
+    if deleted and deleted == keys:
+        raise Conflict("The content was deleted when its retention period ended.", "There is nothing to send again.")
+    keys -= deleted
     return _moved(source, keys, REOPENS, State.OPEN, "letter.reopened", why=why, by=by)
 
 

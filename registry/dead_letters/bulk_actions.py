@@ -102,6 +102,8 @@ def look(source: DeadLetterSource, rows: DeadLetterQuerySet, act: str, *, by: Pe
     second_because = actions.needs_second(source, fitting, by=by) if act == "discard" and fitting else ""
     if second_because:
         found = fit.of_state(State.ARCHIVED).exclude(moved_by=by)
+    elif act == "reopen":
+        found = fit.filter(payload__isnull=False)
     else:
         found = fit.exclude(assignee=by) if act == "take" else fit
     count = _counted(found)

@@ -11,7 +11,7 @@ from django.db import transaction
 from django.db.models import F
 from django.utils import timezone
 
-from registry.dead_letters import brokers, connections, message_store, retention, sources
+from registry.dead_letters import brokers, connections, message_store, refreshing, retention, sources
 from registry.dead_letters.brokers import BrokerError
 from registry.dead_letters.leases import MAX_RUN_S, LostLease, Reader, claim, release, unexpected
 from registry.dead_letters.message_store import Kept, expect, forget_unsettled, keep_patiently
@@ -38,6 +38,7 @@ def collect_all(*, limit: int = MAX_AT_ONCE) -> int:
         if time.monotonic() > deadline:
             break
         taken += collect(key, limit=limit)
+    refreshing.refresh_all()
     return taken
 
 

@@ -1,26 +1,21 @@
 """Removes newly hidden values from messages that were collected before."""
 
-import re
 from collections.abc import Mapping
-from functools import reduce
-from operator import or_
 from typing import Any
 
 from django.contrib.postgres.fields import ArrayField
 from django.db import connection
-from django.db.models import Case, F, Func, Q, TextField, Value, When
+from django.db.models import Case, F, Func, TextField, Value, When
 
 from registry import sealing
-from registry.dead_letters import masking, parsing
+from registry.dead_letters import parsing, refreshing
 from registry.dead_letters.designs import served_design
 from registry.dead_letters.masking import HIDDEN, Mask, hidden_key
 from registry.dead_letters.parsing import Terms
 from registry.errors import Conflict
-from registry.models import DeadLetterSource, PayloadEdit
+from registry.models import DeadLetterSource
 
 SAID_OF_GROUPS = ("reason", "error_class", "message")
-KINDS = ("event_type", "content_type")
-OPAQUE = rf"^\s*[{re.escape(''.join(masking.OPAQUE))}]"
 UNQUOTED = "It does not fit; in what is not kept where something is hidden."
 """Replaces a schema problem, which quotes the body."""
 KEYS_AT_ONCE = 5_000
@@ -29,8 +24,6 @@ UPDATE registry_deadletter AS letter SET ordering_key = told.became
 FROM unnest(%s::text[], %s::text[]) AS told(was, became)
 WHERE letter.source_id = %s AND letter.ordering_key = told.was
 """
-NO_EXAMPLES = "jsonb_set(%(expressions)s, '{overtaken,examples}', '[]')"
-"""Removes the example keys from a redrive plan."""
 
 
 def hide_from_now_on(held: DeadLetterSource, before: Mapping[str, Any]) -> None:
@@ -42,10 +35,12 @@ def hide_from_now_on(held: DeadLetterSource, before: Mapping[str, Any]) -> None:
         held.letters.filter(facts__has_any_keys=gone).update(facts=without)
     if held.masked and not before["masked"]:
         held.letters.filter(schema_problem__gt="").update(schema_problem=UNQUOTED)
-        PayloadEdit.objects.filter(letter__source=held).filter(schema_problem__gt="").update(schema_problem=UNQUOTED)
-        _hide_opaque(held)
     if set(held.masked) - set(before["masked"]):
         _hide(held, Mask(before["masked"]), Mask(held.masked))
+        _hide_errors(held)
+    if any(getattr(held, name) != before[name] for name in ("masked", "origin_aliases", "partitioner")):
+        held.letters.filter(is_stale=False).update(is_stale=True)
+        refreshing.refresh_batch(held.pk, held.letters.all())
 
 
 def _hide(held: DeadLetterSource, before: Mask, after: Mask) -> None:
@@ -62,12 +57,12 @@ def _hide(held: DeadLetterSource, before: Mask, after: Mask) -> None:
         _hide_keys(held)
 
 
-def _hide_opaque(held: DeadLetterSource) -> None:
-    """Clear the columns of earlier messages that may contain JSON or XML, which isn't searched for hidden values."""
-    for rows, names in ((held.letters, (*parsing.SAID, *KINDS)), (held.groups, SAID_OF_GROUPS)):
-        opaque = {name: Q(**{f"{name}__regex": OPAQUE}) for name in names}
-        dots = {name: Case(When(is_opaque, then=Value(HIDDEN)), default=F(name)) for name, is_opaque in opaque.items()}
-        rows.filter(reduce(or_, opaque.values())).update(**dots)
+def _hide_errors(source: DeadLetterSource) -> None:
+    """Hide all free text, until each message has been searched for its masked values: see `refreshing`."""
+    for rows in (source.letters, source.groups):
+        rows.exclude(message__in=("", HIDDEN)).update(message=HIDDEN)
+        rows.exclude(reason__regex=r"^\w*$").update(reason=HIDDEN)
+    source.letters.exclude(facts={}).update(facts={})
 
 
 def _hide_keys(held: DeadLetterSource) -> None:
@@ -84,7 +79,7 @@ def _hide_keys(held: DeadLetterSource) -> None:
         for start in range(0, len(keys), KEYS_AT_ONCE):
             chunk = keys[start : start + KEYS_AT_ONCE]
             cursor.execute(RENAME_KEYS, [chunk, [hidden_key(seal, each) for each in chunk], held.pk])
-    held.redrives.filter(plan__has_key="overtaken").update(plan=Func(F("plan"), template=NO_EXAMPLES))
+    refreshing.forget_example_keys(held)
     for job in held.redrives.filter(selector__has_key="ordering_key").exclude(
         selector__ordering_key__startswith=HIDDEN
     ):

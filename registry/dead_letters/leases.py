@@ -38,6 +38,7 @@ class Reader:
             raise LostLease
         # If the owner hides more while a batch is being read, the batch must respect it.
         self.source.searchable, self.source.masked = now.searchable, now.masked
+        self.source.origin_aliases, self.source.partitioner = now.origin_aliases, now.partitioner
         self.terms.mask = Mask(now.masked)
         return now
 

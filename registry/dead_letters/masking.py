@@ -3,17 +3,20 @@
 import json
 import re
 from collections.abc import Iterable, Iterator, Sequence
+from copy import copy
 from dataclasses import dataclass, field
 from datetime import datetime
-from typing import Any
+from typing import Any, Self
 
+from registry.dead_letters import exact_json, hidden_values
 from registry.dead_letters.brokers import Headers, Value, text_of
+from registry.dead_letters.brokers.base import AMQP_TYPES
+from registry.dead_letters.hidden_values import HIDDEN as HIDDEN
+from registry.dead_letters.hidden_values import HiddenValues
 from registry.dead_letters.payloads import Opened
 from registry.record.findings import InvalidRecord
 from registry.sealing import Seal
-from registry.untrusted import parse_untrusted
 
-HIDDEN = "•••••"
 DIGITS = 16
 """The length of the digest that replaces a hidden key: long enough to rule out collisions."""
 MAX_SHOWN_LENGTH = 200_000
@@ -23,8 +26,9 @@ MAX_READ_SIZE = 1_000_000
 BODY, HEADER = "body", "headers/"
 MAX_ODD = 10
 """Bytes are displayed as text if at most one character in this many is invalid."""
-OPAQUE = ("{", "[", '"', "<")
-"""Text that starts with one of these may be JSON or XML."""
+MIN_COPY_LENGTH = 4
+"""A shorter value in another field, a key or an id is taken for a coincidence, and not for a copy of a masked value."""
+_XML = re.compile(r"<(?:[?!]|[A-Za-z_][^<>]*/>|[A-Za-z_][^<>]*>.*</)", re.DOTALL)
 ENCODED = "data_base64"
 """The field of a CloudEvent that holds binary data, which isn't searched."""
 
@@ -51,6 +55,8 @@ class Shown:
     is_cut: bool = False
     readable: str = ""
     """The text of a body that is text except for a few bytes."""
+    values: HiddenValues = field(default_factory=HiddenValues, compare=False, repr=False)
+    """The hidden values, to remove them from other texts about the message."""
 
     @property
     def is_hidden(self) -> bool:
@@ -68,6 +74,47 @@ class Mask:
         told |= {each.removeprefix("data.") for each in told}
         self.paths = frozenset(tuple(each.strip(".").split(".")) for each in told)
         self.headers = frozenset(told | {each.removeprefix("headers.") for each in told})
+        self.values = self.copies = HiddenValues()
+        """The masked values of one message, and those that are long enough to recognize a copy: see `bind`."""
+
+    def bind(self, *payloads: Opened) -> Self:
+        """Return a mask that also hides the masked values of these payloads wherever else they occur."""
+        if not self:
+            return self
+        values = set(self.values.values)
+        for payload in payloads:
+            values.update(self._list_body_values(payload.body), self._list_header_values(payload.headers))
+        bound = copy(self)
+        bound.values = HiddenValues(values)
+        bound.copies = HiddenValues(value for value in values if len(value.strip()) >= MIN_COPY_LENGTH)
+        return bound
+
+    def redact(self, text: str) -> str:
+        """Return the text with dots in place of masked values."""
+        return self.values.redact(text)
+
+    def _list_body_values(self, body: bytes) -> Iterator[str]:
+        try:
+            yield from self._list_values(parsed(body))
+        except InvalidRecord:
+            yield from self._list_values(body)
+
+    def _list_header_values(self, headers: Headers) -> Iterator[str]:
+        for name, value in headers:
+            if self.hides_header(name):
+                yield from hidden_values.list_scalars(value)
+            elif name != AMQP_TYPES:
+                yield from self._list_values(value)
+
+    def _list_values(self, value: Any, steps: tuple[str | int, ...] = ()) -> Iterator[str]:
+        if self.hides(steps):
+            yield from hidden_values.list_scalars(value)
+        elif isinstance(value, dict | list):
+            for step, member in value.items() if isinstance(value, dict) else enumerate(value):
+                yield from self._list_values(member, (*steps, step))
+        elif isinstance(value, str | bytes):
+            for content in [value] if isinstance(value, str) else hidden_values.decode_loosely(value):
+                yield from hidden_values.list_labelled_values(content, {path[-1] for path in self.paths})
 
     def __bool__(self) -> bool:
         return bool(self.paths)
@@ -94,12 +141,35 @@ class Mask:
     def _over_header(self, name: str, value: Value) -> Value:
         if self.hides_header(name):
             return HIDDEN
-        told: Value = self.over(value)
-        return told
+        return self._over_header_part(value, ())
+
+    def _over_header_part(self, value: Value, steps: tuple[str | int, ...]) -> Value:
+        """Unlike a field of the body, a text keeps all but the masked values, so that errors stay readable."""
+        if self.hides(steps) or self.is_opaque(value, steps):
+            return HIDDEN
+        if isinstance(value, dict):
+            members = value.items()
+            return {self.copies.redact(name): self._over_header_part(part, (*steps, name)) for name, part in members}
+        if isinstance(value, list):
+            return [self._over_header_part(part, (*steps, index)) for index, part in enumerate(value)]
+        if not isinstance(value, str | bytes):
+            return HIDDEN if self._is_copy(value) else value
+        if self.values.occur_encoded_in(value):
+            return HIDDEN
+        return self.redact(text_of(value)) if self.values.occur_in(text_of(value)) else value
+
+    def _is_copy(self, value: Any) -> bool:
+        """Whether a field that isn't masked contains a masked value, or an object has one among its names."""
+        if not self.copies.values or isinstance(value, list):
+            return False
+        if isinstance(value, dict):
+            # A word such as "order" is a field's name, even if it is also a masked value.
+            return any(self.copies.occur_in(name) for name in value if not name.replace("_", "").isalpha())
+        return any(map(self.copies.occur_in, hidden_values.list_scalars(value)))
 
     def over(self, value: Any, steps: tuple[str | int, ...] = ()) -> Any:
         """Return the value with masks in place of hidden values."""
-        if self.hides(steps) or self.is_opaque(value, steps):
+        if self.hides(steps) or self.is_opaque(value, steps) or self._is_copy(value):
             return HIDDEN
         if isinstance(value, dict):
             return {name: self.over(each, (*steps, name)) for name, each in value.items()}
@@ -109,7 +179,7 @@ class Mask:
 
     def found(self, value: Any, steps: tuple[str | int, ...] = ()) -> Iterator[tuple[str | int, ...]]:
         """Yield the paths of hidden values."""
-        if self.hides(steps) or self.is_opaque(value, steps):
+        if self.hides(steps) or self.is_opaque(value, steps) or self._is_copy(value):
             yield steps
         elif isinstance(value, dict):
             for name, each in value.items():
@@ -124,12 +194,28 @@ class Mask:
             return False
         if steps and steps[-1] == ENCODED:
             return True
-        return text_of(value).lstrip().startswith(OPAQUE)
+        return is_document(text_of(value))
 
 
-def shown(opened: Opened, masked: Iterable[str]) -> Shown:
-    """Return body and headers without hidden values."""
-    mask = Mask(masked)
+def is_document(content: str) -> bool:
+    """Whether a whole text is XML, or a JSON object, list or string."""
+    content = content.strip()
+    if content.startswith("<"):
+        return content.endswith(">") and _XML.match(content) is not None
+    if not content.startswith(("{", "[", '"')):
+        return False
+    try:
+        json.loads(content, parse_int=str)
+    except ValueError:
+        return False
+    except RecursionError:
+        return True
+    return True
+
+
+def shown(opened: Opened, masked: Iterable[str] | Mask) -> Shown:
+    """Return body and headers without hidden values. For an edit, pass a mask that is bound to the original."""
+    mask = (masked if isinstance(masked, Mask) else Mask(masked)).bind(opened)
     body, form, hidden = _body(opened.body, mask)
     headers = tuple(_header(name, value, mask) for name, value in opened.headers)
     hidden += tuple(HEADER + each.name for each in headers if each.is_hidden)
@@ -141,6 +227,7 @@ def shown(opened: Opened, masked: Iterable[str]) -> Shown:
         tuple(dict.fromkeys(hidden)),
         is_cut=len(body) > MAX_SHOWN_LENGTH,
         readable=readable[:MAX_SHOWN_LENGTH],
+        values=mask.values,
     )
 
 
@@ -161,7 +248,7 @@ def value_at(opened: Opened, path: str) -> str | None:
             here = here[int(name)]
         else:
             return None
-    return here if isinstance(here, str) else json.dumps(here, ensure_ascii=False, indent=2)
+    return here if isinstance(here, str) else exact_json.dump(here, indent=2)
 
 
 def hidden_key(seal: Seal, key: str) -> str:
@@ -173,7 +260,7 @@ def hidden_key(seal: Seal, key: str) -> str:
 
 def parsed(body: bytes) -> Any:
     """Parse the body as JSON. Raises InvalidRecord if it is invalid or exceeds the limits."""
-    return parse_untrusted(body, "json", max_bytes=MAX_READ_SIZE)
+    return exact_json.parse(body, max_bytes=MAX_READ_SIZE)
 
 
 def text(value: Value) -> str:
@@ -210,22 +297,16 @@ def _body(body: bytes, mask: Mask) -> tuple[str, str, tuple[str, ...]]:
         if mask:
             return HIDDEN, "hidden", (BODY,)
         return (*_decoded(body), ())
-    if isinstance(value, dict | list):
-        hidden = tuple(path_of(steps) for steps in mask.found(value))
-        pretty = json.dumps(mask.over(value), ensure_ascii=False, indent=2)
-        return pretty, "json", hidden
-    if mask and isinstance(value, str):
+    hidden = tuple(path_of(steps) for steps in mask.found(value))
+    if BODY in hidden or (mask and isinstance(value, str)):
         return HIDDEN, "hidden", (BODY,)
-    return json.dumps(value, ensure_ascii=False), "json", ()
+    return exact_json.dump(mask.over(value), indent=2), "json", hidden
 
 
 def _header(name: str, value: Value, mask: Mask) -> ShownHeader:
-    if mask.hides_header(name) or mask.is_opaque(value):
-        return ShownHeader(name, HIDDEN, is_hidden=True, told=HIDDEN)
-    if isinstance(value, dict | list):
-        over = mask.over(value)
-        return ShownHeader(name, text(over), is_hidden=any(True for _ in mask.found(value)), told=over)
-    return ShownHeader(name, text(value), told=value)
+    [(_, visible)] = mask.over_headers(((name, value),)) if mask else [(name, value)]
+    is_hidden = mask.hides_header(name) or text(visible) != text(value)
+    return ShownHeader(name, text(visible), is_hidden=is_hidden, told=visible)
 
 
 def _decoded(raw: bytes) -> tuple[str, str]:

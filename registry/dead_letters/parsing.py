@@ -8,18 +8,19 @@ from datetime import UTC, datetime
 from functools import partial
 from typing import Any, Self
 
-from registry.dead_letters import brokers, failure_headers
+from registry.dead_letters import brokers, exact_json, failure_headers, payloads
 from registry.dead_letters.brokers import Found, Headers, Mode, first
 from registry.dead_letters.failure_headers import Death
 from registry.dead_letters.failure_headers.base import Fields
 from registry.dead_letters.masking import HIDDEN, Mask, hidden_key
+from registry.dead_letters.payloads import Opened
+from registry.dead_letters.redrives import differences, messages
 from registry.definitions import schemas
 from registry.models import DeadLetter, DeadLetterGroup, DeadLetterSource, RedriveAttempt
 from registry.record import DesignRecord
 from registry.record.findings import InvalidRecord
 from registry.sealing import Seal
 from registry.services.text import fitted
-from registry.untrusted import parse_untrusted
 
 MAX_READ_SIZE = 200_000
 """The maximum size of a body that is parsed, in bytes. Larger ones are only stored."""
@@ -102,36 +103,70 @@ def letter(
     """Return the dead letter, unsaved and without a group. `attempt` is the redrive attempt that sent the message, if
     known.
     """
-    seen = shown(found, terms)
-    death, body = failure_headers.read(seen), read(found.body)
-    told = failure_headers.read(found.headers) if seen != found.headers else death
+    payload, body = Opened(found.body, found.headers, found.key), read(found.body)
+    mask = terms.mask.bind(payload)
+    death = failure_headers.read(shown(found, terms))
+    told = failure_headers.read(found.headers) if mask else death
+    problem = _schema_problem(body, _event_type(found.headers, body, told), terms)
     id_kind, known_by = identity(source, found, attempt)
     made = DeadLetter(
         source=source,
         id_kind=id_kind,
         identity=known_by,
-        wire_id=_wire_id(source, found, body),
-        ordering_key=_ordering_key(source, found, body, terms),
+        ordering_key=hide_key(source, _ordering_key(source, found, body, terms), mask),
         moved_at=at,
-        reason=fitted(death.reason, 100),
-        error_class=fitted(death.error_class, 300),
-        message=fitted(death.message, 2_000),
-        origin=fitted(death.origin, 300),
         attempts=death.attempts if death.attempts is not None and 0 <= death.attempts <= MAX_ATTEMPTS else None,
-        event_type=_shown_type(seen, body, death, terms.mask),
-        content_type=fitted(first(seen, *CONTENT_TYPE), 200),
-        schema_problem=_schema_problem(body, _event_type(found.headers, body, told), terms),
+        schema_problem=problem and fitted(mask.redact(problem), 500),
         position=fitted(found.position, 200),
         partition=fitted(found.partition, 100),
         size=len(found.body),
-        facts={name: text for name in source.searchable if (text := _fact(seen, body, name, terms.mask))},
         died_at=died_at(found, death, at),
         harvested_at=at,
         unsettled_count=found.delivered if id_kind == DeadLetter.IdKind.WEAK else None,
         mark=found.mark if id_kind == DeadLetter.IdKind.WEAK else "",
+        **hide_id(source, _wire_id(source, found, body), mask),
+        **describe_payload(source, payload, body, mask),
     )
-    made.group = _group(source, made, told)
+    made.group = _group(source, made, told, mask)
     return made
+
+
+def describe_payload(source: DeadLetterSource, payload: Opened, body: Body, mask: Mask) -> dict[str, Any]:
+    """Return the columns that follow from a payload and the source's settings. `mask` is bound to the payload."""
+    headers = mask.over_headers(payload.headers) if mask else payload.headers
+    failure = failure_headers.read(headers)
+    origin = messages.find_origin(source, payload)
+    facts = {name: _fact(headers, body, name, mask) for name in source.searchable}
+    return {
+        "reason": fitted(failure.reason, 100),
+        "error_class": fitted(failure.error_class, 300),
+        "message": fitted(failure.message, 2_000),
+        "origin": fitted(failure.origin, 300),
+        "origin_conflict": origin.conflict and _hide_conflict(origin.conflict, failure, mask),
+        "differences": [mask.copies.redact(text) for text in differences.describe_differences(source, payload, origin)],
+        "event_type": fitted(mask.copies.redact(_shown_type(headers, body, failure, mask)), 300),
+        "content_type": fitted(first(headers, *CONTENT_TYPE), 200),
+        "facts": {name: text for name, text in facts.items() if text},
+    }
+
+
+def _hide_conflict(conflict: str, failure: Death, mask: Mask) -> str:
+    return HIDDEN if failure.origin == HIDDEN else fitted(mask.redact(conflict), 300)
+
+
+def hide_id(source: DeadLetterSource, wire_id: str, mask: Mask) -> dict[str, Any]:
+    """Return the columns for the id. One that contains a masked value is encrypted, and displayed as a digest."""
+    if not mask.copies.occur_in(wire_id):
+        return {"wire_id": wire_id, "sealed_wire_id": None}
+    seal = Seal(source.sealed_key)
+    return {"wire_id": hidden_key(seal, wire_id), "sealed_wire_id": payloads.seal_wire_id(seal, wire_id)}
+
+
+def hide_key(source: DeadLetterSource, key: str, mask: Mask) -> str:
+    """Return the ordering key, or its digest if it contains a masked value."""
+    if key.startswith(HIDDEN) or not mask.copies.occur_in(key):
+        return key
+    return hidden_key(Seal(source.sealed_key), key)
 
 
 def told_by(mask: Mask) -> set[str]:
@@ -149,11 +184,14 @@ def told_by(mask: Mask) -> set[str]:
     return columns | ({"content_type"} if any(map(mask.hides_header, CONTENT_TYPE)) else set())
 
 
-def _group(source: DeadLetterSource, of: DeadLetter, death: Death) -> DeadLetterGroup:
+def _group(source: DeadLetterSource, of: DeadLetter, death: Death, mask: Mask) -> DeadLetterGroup:
     """Return the unsaved group of a message. Its key is computed from all details of the failure, but it only displays
-    those that aren't hidden.
+    those that aren't hidden. Errors that only differ in masked values have the same cause.
     """
-    said = (fitted(death.error_class, 300), fitted(death.reason, 100), fitted(death.message, 2_000))
+    message = fitted(death.message, 2_000)
+    if HIDDEN in of.message and of.message != HIDDEN:
+        message = mask.redact(failure_headers.normalised(message))
+    said = (fitted(death.error_class, 300), fitted(death.reason, 100), message)
     return DeadLetterGroup(
         source=source,
         key=failure_headers.group_key(*said),
@@ -185,7 +223,7 @@ def read(body: bytes) -> Body:
     if not body or len(body) > MAX_READ_SIZE:
         return Body()
     try:
-        return Body(parse_untrusted(body, "json", max_bytes=MAX_READ_SIZE), is_read=True)
+        return Body(exact_json.parse(body, max_bytes=MAX_READ_SIZE), is_read=True)
     except InvalidRecord as refused:
         return Body(problem=refused.problems[0].message, is_read=True)
 
@@ -203,7 +241,7 @@ def identity(source: DeadLetterSource, found: Found, attempt: RedriveAttempt | N
 
 
 def shown(found: Found, terms: Terms) -> Headers:
-    """Return the headers without hidden values."""
+    """Return the headers without those that are masked by name."""
     return terms.mask.over_headers(found.headers) if terms.mask else found.headers
 
 
@@ -272,7 +310,9 @@ def _key(found: Found, body: Body, terms: Terms) -> str:
 
 def _fact(seen: Headers, body: Body, name: str, mask: Mask) -> str:
     text = first(seen, name) or body.at(name)
-    return HIDDEN if text and (mask.covers(name) or mask.is_opaque(text)) else fitted(text, MAX_FACT_LENGTH)
+    if text and (mask.covers(name) or mask.is_opaque(text)):
+        return HIDDEN
+    return fitted(mask.copies.redact(text), MAX_FACT_LENGTH)
 
 
 def _schema_problem(body: Body, kind: str, terms: Terms) -> str | None:

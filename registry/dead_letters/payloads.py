@@ -57,7 +57,7 @@ def forget(letters: Iterable[int]) -> None:
     """Delete the payloads of these messages, with their edits and search values. The rows of the messages stay."""
     keys = list(letters)
     Payload.objects.filter(letter__in=keys).delete()
-    DeadLetter.objects.filter(pk__in=keys).exclude(facts={}).update(facts={})
+    DeadLetter.objects.filter(pk__in=keys).exclude(facts={}, sealed_wire_id=None).update(facts={}, sealed_wire_id=None)
     RedriveItem.objects.filter(letter__in=keys, edit__isnull=False).update(edit=None)
     PayloadEdit.objects.filter(letter__in=keys).delete()
 
@@ -85,6 +85,27 @@ def opened_edit(edit: PayloadEdit, *, original: Opened | None = None) -> Opened:
     letter = edit.letter
     with _openable(letter) as seal:
         return _opened(seal, letter.pk, edit, (original or opened(letter)).key)
+
+
+def why_sealed(source: DeadLetterSource) -> str:
+    """Return why the payloads of the source can't be decrypted, or "" if they can."""
+    try:
+        Seal(source.sealed_key)
+    except Unsealed as why:
+        return f"Its message bodies can't be decrypted. {why}"
+    return ""
+
+
+def seal_wire_id(seal: Seal, wire_id: str) -> bytes:
+    return seal.close(wire_id.encode(), "message id")
+
+
+def open_wire_id(letter: DeadLetter, *, seal: Seal | None = None) -> str:
+    """Return the id that the message is sent with, also if it is hidden. Raises Conflict like `opened`."""
+    if letter.sealed_wire_id is None:
+        return letter.wire_id
+    with _openable(letter, seal) as source_seal:
+        return source_seal.open(letter.sealed_wire_id, "message id").decode()
 
 
 @contextmanager

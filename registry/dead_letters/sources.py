@@ -19,6 +19,7 @@ from registry.services.text import Reading
 
 Mode = DeadLetterSource.Mode
 Policy = DeadLetterSource.UnknownPolicy
+Partitioner = DeadLetterSource.Partitioner
 PLACE_KINDS = {Broker.Kind.RABBITMQ: ("quorum", "classic", "stream")}
 TOPIC_KINDS = {Broker.Kind.RABBITMQ: ("quorum", "classic", "stream", "exchange")}
 """The kinds of place for brokers that have several. For Redis, the kind is the name of the field with the body."""
@@ -41,6 +42,8 @@ def define(
     max_redrives: int = 3,
     unknown_policy: str = "",
     returns_within_seconds: int = 600,
+    origin_aliases: Iterable[str] = (),
+    partitioner: str = Partitioner.ORIGINAL,
     by: Person,
 ) -> DeadLetterSource:
     """Define a source for one topic of the approved design. It is only counted until its owner agrees to more."""
@@ -57,6 +60,7 @@ def define(
         unknown_policy=unknown_policy,
         returns_within_seconds=returns_within_seconds,
     )
+    fields |= _read_routing(reading, origin_aliases, partitioner)
     reading.done()
     made = DeadLetterSource.objects.create(
         integration=held, broker=broker, sealed_key=sealing.new_key(), created_at=timezone.now(), **fields
@@ -75,6 +79,8 @@ def change(
     max_redrives: int,
     unknown_policy: str,
     returns_within_seconds: int,
+    origin_aliases: Iterable[str] | None = None,
+    partitioner: str = "",
     is_active: bool = True,
     by: Person,
 ) -> DeadLetterSource:
@@ -91,6 +97,8 @@ def change(
         unknown_policy=unknown_policy,
         returns_within_seconds=returns_within_seconds,
     ) | {"is_active": is_active}
+    aliases = held.origin_aliases if origin_aliases is None else origin_aliases
+    fields |= _read_routing(reading, aliases, partitioner or held.partitioner)
     reading.done()
     before = {name: getattr(held, name) for name in fields}
     if before != fields:
@@ -233,6 +241,12 @@ def _fields(
         "unknown_policy": unknown_policy,
         "returns_within_seconds": returns_within_seconds,
     }
+
+
+def _read_routing(reading: Reading, origin_aliases: Iterable[str], partitioner: str) -> dict[str, Any]:
+    if partitioner not in Partitioner.values:
+        reading.refuse("partitioner", "is not known", f"Choose {' or '.join(Partitioner.values)}.")
+    return {"origin_aliases": _names(reading, "origin_aliases", origin_aliases), "partitioner": str(partitioner)}
 
 
 def _names(reading: Reading, path: str, values: Iterable[str]) -> list[str]:

@@ -3,6 +3,7 @@
 from datetime import datetime
 from typing import Any, Self
 
+from django.contrib.postgres.fields import ArrayField
 from django.contrib.postgres.indexes import GinIndex, OpClass
 from django.db import models
 from django.db.models import OuterRef, Q, Subquery, Value
@@ -132,6 +133,8 @@ class DeadLetter(models.Model):
     """The id by which consumers recognize the message: its own, or `reg:<uuid>` if it had none. It only changes if an
     edit makes the message a new event.
     """
+    sealed_wire_id = models.BinaryField(null=True)
+    """The encrypted id, if it contains a masked value. `wire_id` is a digest then."""
     ordering_key = models.CharField(max_length=300, blank=True)
     state = models.CharField(max_length=20, choices=State, default=State.OPEN)
     version = models.PositiveIntegerField(default=1)
@@ -145,6 +148,14 @@ class DeadLetter(models.Model):
     message = models.CharField(max_length=2_000, blank=True)
     origin = models.CharField(max_length=300, blank=True)
     """The original topic or queue according to the headers. Displayed, but not trusted."""
+    origin_conflict = models.CharField(max_length=300, blank=True, null=True)
+    """The origin if it contradicts the source's topic; "" if it agrees, null if the headers allow no comparison."""
+    differences = ArrayField(models.TextField(), default=list, db_default=[])
+    """What a redrive can't send as the broker had it, as sentences."""
+    is_stale = models.BooleanField(default=False, db_default=True)
+    """Whether the columns have to be computed from the payload again, because the source's settings changed or an
+    earlier version collected the message.
+    """
     attempts = models.PositiveIntegerField(null=True)
     """How often the consumer tried to process the message, according to the headers."""
     event_type = models.CharField(max_length=300, blank=True)
@@ -205,6 +216,7 @@ class DeadLetter(models.Model):
             models.Index(fields=("group", "state", "-died_at", "-id"), name="letter_of_group"),
             models.Index(fields=("source", "ordering_key", "died_at", "id"), name="letter_by_key"),
             models.Index(fields=("source",), condition=Q(unsettled_count__isnull=False), name="letter_unsettled"),
+            models.Index(fields=("source", "id"), condition=Q(is_stale=True), name="letter_stale"),
             models.Index(fields=("wire_id",), name="letter_by_wire_id"),
             models.Index(fields=("root",), condition=Q(root__isnull=False), name="letter_by_root"),
             models.Index(fields=("parent",), condition=Q(parent__isnull=False), name="letter_by_parent"),

@@ -46,6 +46,14 @@ class DeadLetterSource(models.Model):
         RESEND = "resend", "Send it again with the same id"
         HOLD = "hold", "Wait for a decision"
 
+    class Partitioner(models.TextChoices):
+        """How the partition of a redriven Kafka message is chosen."""
+
+        ORIGINAL = "original", "The original partition, or murmur2 if it is unknown"
+        MURMUR2 = "murmur2", "murmur2 (Java, KafkaJS)"
+        CRC32 = "crc32", "CRC32 (librdkafka: Confluent's Python, Go and .NET clients)"
+        FNV1A = "fnv1a", "FNV-1a (Sarama)"
+
     integration = models.ForeignKey(Integration, on_delete=models.PROTECT, related_name="sources")
     broker = models.ForeignKey(Broker, on_delete=models.PROTECT, related_name="sources")
     """Also determines the environment."""
@@ -56,6 +64,11 @@ class DeadLetterSource(models.Model):
     place = models.CharField(max_length=300)
     """The name of the dead letter queue, stream or topic at the broker."""
     place_kind = models.CharField(max_length=20, blank=True)
+    origin_aliases = ArrayField(models.CharField(max_length=200), default=list, db_default=[])
+    """Other topics, queues and exchanges whose failed messages belong to the topic, such as retry topics."""
+    partitioner = models.CharField(
+        max_length=10, choices=Partitioner, default=Partitioner.ORIGINAL, db_default=Partitioner.ORIGINAL
+    )
     mode = models.CharField(max_length=10, choices=Mode, default=Mode.COUNTS)
     consented_by = models.ForeignKey(Person, on_delete=models.PROTECT, null=True, related_name="+")
     consented_at = models.DateTimeField(null=True)
@@ -115,6 +128,9 @@ class DeadLetterSource(models.Model):
             ),
             models.CheckConstraint(
                 condition=Q(unknown_policy__in=["", "resend", "hold"]), name="source_unknown_policy_known"
+            ),
+            models.CheckConstraint(
+                condition=Q(partitioner__in=["original", "murmur2", "crc32", "fnv1a"]), name="source_partitioner_known"
             ),
             models.CheckConstraint(condition=~Q(topic="") & ~Q(place=""), name="source_has_place"),
         )

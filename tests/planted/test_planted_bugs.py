@@ -118,8 +118,8 @@ BUGS = {
     ),
     "a mover that sends what nobody takes": Bug(
         "registry/dead_letters/brokers/redis_streams.py",
-        "nomkstream=True",
-        "nomkstream=False",
+        '"NOMKSTREAM", ',
+        "",
         (f"{REDRIVES}/test_crash_points.py::test_what_no_topic_takes_is_open_again_and_stops_the_redrive",),
     ),
     "a message sent to RabbitMQ without mandatory": Bug(

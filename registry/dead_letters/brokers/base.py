@@ -20,6 +20,19 @@ ELSEWHERE = "x-registry-elsewhere"
 """Says why the message itself is missing and only a notification of it was found. This header is displayed, and never
 sent.
 """
+AMQP_TYPES = "amqp:types"
+"""Holds the AMQP types of headers that their values don't show, such as a short or a decimal."""
+AMQP_UNREAD = "amqp:unread"
+"""Names the unreadable parts of a RabbitMQ message. Each part is kept as bytes in a header of its own."""
+KAFKA_UNREAD = "kafka:headers"
+"""Replaces the headers of a Kafka message if the client could not read them."""
+REDIS_FIELDS = "redis:fields"
+"""Marks an entry without the field for the body. Its body is all of its fields as JSON."""
+SQS_PREFIXES = ("sqs:", "sqs-type:")
+"""The prefixes of headers that hold a system attribute of SQS, and the type of an attribute."""
+SQS_TRACE = "sqs:AWSTraceHeader"
+SQS_MAX_ATTRIBUTES = 10
+REGISTRY_PREFIX = "x-registry-"
 MAX_BYTES = 32_000_000
 """The maximum total size of the bodies in one look or batch. The rest is left for the next one, whatever limit was
 requested.
@@ -166,6 +179,11 @@ class Outgoing:
     content_type: str = ""
     once: str = ""
     """Identifies all attempts to send the same dead letter, for brokers that remove duplicates."""
+    routing_key: str | None = None
+    """The original routing key or NATS subject, if it is known."""
+    partition: int | None = None
+    """The Kafka partition. If it is None or doesn't exist, the partitioner chooses."""
+    partitioner: str = "murmur2"
 
 
 @dataclass(frozen=True, slots=True)

@@ -13,8 +13,8 @@ from amqp.exceptions import FrameSyntaxError
 from amqp.method_framing import frame_handler
 from amqp.serialization import decode_properties_basic, loads
 
-UNREAD = "amqp:unread"
-"""A header that names the unreadable parts of a message. Each part is kept as bytes in a header of its own."""
+from .base import AMQP_UNREAD
+
 METHOD, CONTENT = 1, 2
 """Frame types: a method call, or the properties of the message that follows."""
 DELIVER = pack(">HH", 60, 60)
@@ -32,13 +32,23 @@ Frame = tuple[int, int, bytes]
 
 
 def reader(connection: Any, callback: Callable[..., Any]) -> Callable[[Frame], Any]:
-    """Return the client's frame handler, which receives repaired frames."""
-    read: Callable[[Frame], Any] = frame_handler(connection, callback)
+    """Return the client's frame handler, which receives repaired frames. Each message gets its headers as they were
+    written, in `header_table`.
+    """
+    tables: dict[int, bytes] = {}
+
+    def dispatch(channel: int, method: Any, arguments: bytes, message: Any) -> Any:
+        if message is not None:
+            message.header_table = tables.pop(channel)
+        return callback(channel, method, arguments, message)
+
+    read: Callable[[Frame], Any] = frame_handler(connection, dispatch)
 
     def readable(frame: Frame) -> Any:
         kind, channel, payload = frame
         if kind == CONTENT:
             payload = _readable(payload)
+            tables[channel] = next((value[4:] for name, _, value in _properties(payload) if name == HEADERS), b"")
         elif kind == METHOD and payload.startswith(DELIVER):
             payload = _unrouted(payload)
         return read((kind, channel, payload))
@@ -86,7 +96,7 @@ def _mended(payload: bytes) -> bytes:
     for named, raw in unread.items():
         headers += _short(named) + b"x" + pack(">I", len(raw)) + raw
     told = ", ".join(unread).encode()
-    headers += _short(UNREAD) + b"S" + pack(">I", len(told)) + told
+    headers += _short(AMQP_UNREAD) + b"S" + pack(">I", len(told)) + told
     kept[HEADERS] = pack(">I", len(headers)) + headers
     there = [(bit, kept[name]) for bit, name, _ in _known() if name in kept]
     flags = pack(">H", sum(bit for bit, _ in there))

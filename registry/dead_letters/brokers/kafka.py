@@ -2,6 +2,7 @@
 
 import json
 import time
+from dataclasses import replace
 from datetime import UTC, datetime
 from operator import methodcaller
 from typing import Any, NamedTuple
@@ -20,6 +21,7 @@ from confluent_kafka import (
 
 from .base import (
     ELSEWHERE,
+    KAFKA_UNREAD,
     MADE_ANEW,
     MAX_BYTES,
     MESSAGE_ID,
@@ -55,12 +57,11 @@ SENDS = {
     "acks": "all",
     "enable.idempotence": True,
     "message.timeout.ms": TIMEOUT_S * 1000,
-    # The default of Java producers and most others. With another partitioner, a message could end up in another
-    # partition than later messages of its key, and lose its order.
-    "partitioner": "murmur2_random",
+    # The client's maximum, so that the topic's limit decides. Its default is below that of Kafka.
+    "message.max.bytes": 1_000_000_000,
 }
-UNREAD = "kafka:headers"
-"""Replaces the headers of a message if the client could not read them."""
+ANY_PARTITION = -1
+PARTITIONERS = {"murmur2": "murmur2_random", "crc32": "consistent_random", "fnv1a": "fnv1a_random"}
 NOTHING: tuple[str, Value] = ("kafka:value", "Empty: deletes the key from a compacted topic.")
 """Marks a message without a value, so that it is sent without one again. An edited body takes precedence."""
 NOT_COPIED = "Kafka did not copy the record: errors.deadletterqueue.copy.record.enable is not set for its share group."
@@ -113,7 +114,7 @@ class Kafka(Log, Broker):
         self.reads = shared | reads
         self.consumer = Consumer(self.reads)
         self.sends = shared | SENDS
-        self.producer: Producer | None = None
+        self.producers: dict[tuple[str, str], Producer] = {}
         self._partitions()
 
     def depth(self, *, reads: bool = False) -> Depth:
@@ -157,32 +158,50 @@ class Kafka(Log, Broker):
     def send(self, message: Outgoing) -> Outcome:
         if why := unwritable(message):
             return Outcome(Sent.UNFIT, why)
-        if UNREAD in dict(message.headers):
+        if KAFKA_UNREAD in dict(message.headers):
             return Outcome(Sent.UNFIT, "Its headers could not be read, so it is not sent.")
-        self._partitions()
-        self.producer = self.producer or Producer(self.sends)
-        told: list[KafkaError | None] = []
+        is_gone = message.partition not in (None, *self._partitions())
+        if is_gone:
+            message = replace(message, partition=None)
+        error = self._produce(message, compression="none")
+        if isinstance(error, KafkaError) and error.code() == KafkaError.MSG_SIZE_TOO_LARGE:
+            # The limit applies after compression, so the message may have fitted when its producer compressed it.
+            error = self._produce(message, compression="gzip")
+        if isinstance(error, Outcome):
+            return error
+        if error is not None:
+            return _told(error, otherwise=Sent.UNKNOWN)
+        return Outcome(Sent.CONFIRMED, "Its original partition doesn't exist, so its key chose one." if is_gone else "")
+
+    def _produce(self, message: Outgoing, *, compression: str) -> KafkaError | Outcome | None:
+        """Return the broker's error or None, or the outcome if the broker didn't answer."""
+        settings = (PARTITIONERS[message.partitioner], compression)
+        if settings not in self.producers:
+            self.producers[settings] = Producer(
+                self.sends | {"partitioner": settings[0], "compression.type": compression}
+            )
+        producer = self.producers[settings]
+        answers: list[KafkaError | None] = []
         try:
-            self.producer.produce(
+            producer.produce(
                 self.name,
                 None if not message.body and NOTHING in message.headers else message.body,
                 message.key,
+                partition=ANY_PARTITION if message.partition is None else message.partition,
                 headers=_headers(message),
-                on_delivery=lambda error, _: told.append(error),
+                on_delivery=lambda error, _: answers.append(error),
             )
         except (KafkaException, BufferError) as refused:
             return _told(refused.args[0], otherwise=Sent.REFUSED)
         try:
-            self.producer.flush(TIMEOUT_S * 2)
+            producer.flush(TIMEOUT_S * 2)
         except (KafkaException, SystemError) as fatal:
             # The producer can't be used after a fatal error, which Python may raise as a SystemError.
-            self.producer = None
+            del self.producers[settings]
             return _told(_fatal(fatal), otherwise=Sent.UNKNOWN)
-        if not told:
+        if not answers:
             return Outcome(Sent.UNKNOWN, "Kafka did not confirm that it received the message.")
-        if told[0] is None:
-            return Outcome(Sent.CONFIRMED)
-        return _told(told[0], otherwise=Sent.UNKNOWN)
+        return answers[0]
 
     def close(self) -> None:
         self.consumer.close()
@@ -304,7 +323,7 @@ def _headers_of(message: Message) -> Headers:
     try:
         given: Any = GIVEN(message) or ()
     except (SystemError, UnicodeDecodeError):
-        return ((UNREAD, "A header name is not UTF-8."),)
+        return ((KAFKA_UNREAD, "A header name is not UTF-8."),)
     return tuple((name, value) for name, value in given)
 
 

@@ -149,8 +149,11 @@ class JetStream(Log, Broker):
         headers = _headers(message)
         if why := unwritable(message) or _unfit(headers) or self._too_large(headers, message.body):
             return Outcome(Sent.UNFIT, why)
+        subject = message.routing_key or self.name
+        if {"*", ">"} & set(subject.split(".")):
+            return Outcome(Sent.UNFIT, f"Its subject is unknown, and {subject} has wildcards.")
         try:
-            answer = self._wait(self.stream.publish(self.name, message.body, headers=_Lines(headers) or None))
+            answer = self._wait(self.stream.publish(subject, message.body, headers=_Lines(headers) or None))
             if answer.duplicate and not self._is_there(answer, headers, message.body):
                 return Outcome(Sent.REFUSED, COPY)
         except Unreachable as lost:

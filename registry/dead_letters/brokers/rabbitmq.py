@@ -1,7 +1,6 @@
 """RabbitMQ: takes messages from queues by consuming them, and copies messages from streams by offset."""
 
 import hashlib
-import math
 import re
 import struct
 import sys
@@ -11,6 +10,7 @@ from collections.abc import Callable, Generator, Iterator
 from contextlib import AbstractContextManager, closing, contextmanager, suppress
 from dataclasses import replace
 from datetime import UTC, datetime
+from functools import partial
 from typing import Any
 from urllib.parse import unquote, urlsplit
 
@@ -18,6 +18,7 @@ import amqp
 from amqp.exceptions import (
     AccessRefused,
     AMQPError,
+    ChannelError,
     FrameSyntaxError,
     MessageNacked,
     NotFound,
@@ -25,8 +26,9 @@ from amqp.exceptions import (
     RecoverableConnectionError,
 )
 
-from . import frames
+from . import amqp_messages, frames
 from .base import (
+    AMQP_UNREAD,
     MADE_ANEW,
     MAX_BYTES,
     Broker,
@@ -45,14 +47,11 @@ from .base import (
     Sent,
     Taken,
     Unreachable,
-    Value,
+    first,
 )
 
 STREAM, QUORUM, EXCHANGE = "stream", "quorum", "exchange"
 OFFSET = "x-stream-offset"
-PROPERTY = "amqp:"
-"""The prefix of headers that hold the message's own properties, such as its correlation id."""
-PROPERTIES = ("correlation_id", "reply_to", "expiration", "type", "user_id", "app_id", "content_encoding", "priority")
 DELIVERIES = "x-delivery-count"
 COUNTERS = frozenset({DELIVERIES, "x-acquired-count"})
 DIED = frozenset({"x-death", "x-opt-deaths"})
@@ -66,8 +65,6 @@ SILENT_S = 0.1
 QUIET_S = 0.5
 """After this many seconds without a message, a stream has been read to its end."""
 TIMEOUT_S = 10
-MAX_DEPTH = 32
-"""The maximum depth of nested tables that is kept. A frame has room for 18,000 levels."""
 MAX_CALL_DEPTH = 200_000
 HANDFUL = 50
 """The maximum number of unacknowledged messages in transit. Their size is unknown until they arrive, and the messages
@@ -80,11 +77,12 @@ FRAME = 20
 """The size of the frame around a message's headers, which have to fit into one frame."""
 NO_WAY = (struct.error, TypeError, ValueError, AttributeError, FrameSyntaxError, RecursionError)
 """The client's errors for values that AMQP can't represent."""
-CONFIRMED = Outcome(Sent.CONFIRMED)
+MAX_KEY_SIZE = 255
 
 
 class RabbitMQ(Broker):
     """A queue or stream by its name, or for the kind `exchange`, an "exchange:routing key" that can only be sent to.
+    That routing key is for messages whose own isn't known.
 
     The cursor of a stream is the offset and the trace of the last message seen. Only the trace distinguishes the stream
     from another one of the same name.
@@ -96,6 +94,7 @@ class RabbitMQ(Broker):
         self.modes = frozenset({Mode.COUNTS, Mode.CURSOR if self.is_stream else Mode.CONSUME})
         self.largest = 1
         """The size of the largest body in the last batch from a queue."""
+        self.is_queue_name: dict[str, bool] = {}
         self.connection = _connection(place.url)
         try:
             self.connection.connect()
@@ -116,9 +115,9 @@ class RabbitMQ(Broker):
 
     def _length(self) -> Depth:
         """Count the messages between the first and last offset of a stream."""
-        first = self._read("first", 1)
-        last = self._last() if first else None
-        return Depth(int(last.position) - int(first[0].position) + 1 if last else 0)
+        oldest = self._read("first", 1)
+        last = self._last() if oldest else None
+        return Depth(int(last.position) - int(oldest[0].position) + 1 if last else 0)
 
     def _last(self) -> Found | None:
         """Return the last message of a stream. RabbitMQ sends its whole chunk."""
@@ -141,7 +140,7 @@ class RabbitMQ(Broker):
             last = self._last()
             return MADE_ANEW if last and int(last.position) < after else Looked((), cursor)
         is_there = found[0].position == position
-        if is_there and trace not in ("", _trace(found[0])):
+        if is_there and trace not in ("", _trace(found[0]), _trace_as_utf8(found[0])):
             return MADE_ANEW
         new = found[1:] if is_there else found[:limit]
         return Looked(tuple(new), _cursor((new or found)[-1]), int(found[0].position) > after + 1)
@@ -196,8 +195,8 @@ class RabbitMQ(Broker):
 
     def _recounts(self) -> bool:
         version = re.match(r"(\d+)\.(\d+)", str(self.connection.server_properties.get("version", "")))
-        first, until = RECOUNTING
-        return version is not None and first <= (int(version[1]), int(version[2])) < until
+        since, until = RECOUNTING
+        return version is not None and since <= (int(version[1]), int(version[2])) < until
 
     def _fill(self, custody: "_Custody", limit: int, once_alone: Callable[[], None] | None) -> None:
         """Take as many messages as there are, up to the limit, and make sure no others are in transit afterwards."""
@@ -227,18 +226,29 @@ class RabbitMQ(Broker):
         return True
 
     def send(self, message: Outgoing) -> Outcome:
-        exchange, _, key = self.place.name.partition(":") if self.place.kind == EXCHANGE else ("", "", self.place.name)
-        returned: list[Any] = []
-        if frames.UNREAD in dict(message.headers):
+        if AMQP_UNREAD in dict(message.headers):
             return Outcome(Sent.UNFIT, "Part of it could not be read, so it is not sent.")
-        made = _message(message)
+        if len((message.routing_key or "").encode(errors="surrogatepass")) > MAX_KEY_SIZE:
+            return Outcome(Sent.UNFIT, f"Its routing key has more than {MAX_KEY_SIZE} bytes.")
+        exchange, key = self._choose_route(message.routing_key)
+        made = amqp_messages.build_message(message)
+        if self.place.kind != EXCHANGE and key != self.place.name:
+            # The default exchange also delivers to the queues in this header, and removes it.
+            made.table += (("BCC", [self.place.name]),)
         if why := self._unfit(made):
             return Outcome(Sent.UNFIT, why)
+        outcome = self._publish(made, exchange, key)
+        if outcome.sent == Sent.CONFIRMED and message.routing_key not in (None, key):
+            return Outcome(Sent.CONFIRMED, "Sent with the queue's name as routing key: its own may name another queue.")
+        return outcome
+
+    def _publish(self, message: Any, exchange: str, key: str) -> Outcome:
+        returned: list[Any] = []
         with self._channel() as channel:
             channel.events["basic_return"].add(lambda *told: returned.append(told))
             try:
                 # Without `mandatory`, the broker also confirms messages that it routes to no queue.
-                channel.basic_publish(made, exchange, key, mandatory=True, timeout=TIMEOUT_S)
+                channel.basic_publish(message, exchange, key, mandatory=True, timeout=TIMEOUT_S)
             except MessageNacked:
                 return Outcome(Sent.REFUSED, "RabbitMQ refused it: the queue is full or not available.")
             except PreconditionFailed as refused:
@@ -247,16 +257,44 @@ class RabbitMQ(Broker):
                 return Outcome(Sent.REFUSED, _said(refused))
             except (AMQPError, OSError) as lost:
                 return Outcome(Sent.UNKNOWN, _said(lost))
-        return Outcome(Sent.REFUSED, f"No queue is bound to {self.place.name}.") if returned else CONFIRMED
+        if returned:
+            route = f"{exchange}:{key}" if exchange and key else self.place.name
+            return Outcome(Sent.REFUSED, f"No queue is bound to {route}.")
+        return Outcome(Sent.CONFIRMED)
+
+    def _choose_route(self, original_key: str | None) -> tuple[str, str]:
+        """Return the exchange and the routing key."""
+        if self.place.kind == EXCHANGE:
+            exchange, _, default_key = self.place.name.partition(":")
+            return exchange, default_key if original_key is None else original_key
+        if original_key is None or original_key == self.place.name or self._may_name_queue(original_key):
+            return "", self.place.name
+        return "", original_key
+
+    def _may_name_queue(self, key: str) -> bool:
+        """Whether the default exchange might deliver a message with this routing key to a queue of that name."""
+        if not key:
+            return False
+        # RabbitMQ answers for its own names, and removes line breaks from the names it is asked about.
+        if key.startswith("amq.") or not key.isprintable():
+            return True
+        if key not in self.is_queue_name:
+            with self._channel() as channel:
+                try:
+                    channel.queue_declare(key, passive=True)
+                except ChannelError as refusal:
+                    self.is_queue_name[key] = not isinstance(refusal, NotFound)
+                else:
+                    self.is_queue_name[key] = True
+        return self.is_queue_name[key]
 
     def _unfit(self, message: Any) -> str:
         """Describe the content that AMQP can't carry, or return "". RabbitMQ closes the connection on such messages."""
         size = _written(message)
         if size is None:
-            given = message.properties
-            headers = given.get("application_headers", {}).items()
-            alone = [(f"header {name!r}", amqp.Message(application_headers={name: value})) for name, value in headers]
-            alone += [(name, amqp.Message(**{name: value})) for name, value in given.items()]
+            build = partial(amqp_messages.ExactMessage, b"", types={})
+            alone = [(f"header {name!r}", build(((name, value),))) for name, value in message.table]
+            alone += [(name, build((), **{name: value})) for name, value in message.properties.items()]
             what = next((what for what, each in alone if _written(each) is None), "headers")
             return f"AMQP has no way to write its {what}."
         most = self.connection.frame_max - FRAME
@@ -270,6 +308,8 @@ class RabbitMQ(Broker):
     def _channel(self) -> Iterator[Any]:
         try:
             channel = self.connection.channel()
+            # By default, the client decodes a body by its content encoding, and the original bytes are lost.
+            channel.auto_decode = False
             try:
                 yield channel
             finally:
@@ -381,6 +421,16 @@ def _trace(found: Found) -> str:
     return replace(found, placed_at=None).trace
 
 
+def _trace_as_utf8(message: Found) -> str:
+    """Return the trace that cursors of version 0.2.0 contain, which converted bodies to UTF-8."""
+    try:
+        return _trace(
+            replace(message, body=message.body.decode(first(message.headers, "amqp:content_encoding")).encode())
+        )
+    except (LookupError, ValueError):
+        return ""
+
+
 def _connection(url: str) -> Any:
     parts = urlsplit(url)
     port = parts.port or (5671 if parts.scheme == "amqps" else 5672)
@@ -412,10 +462,7 @@ def _deep_tables() -> Iterator[None]:
 
 def _found(position: str, message: Any, delivered: int | None = None) -> Found:
     properties = message.properties
-    own = tuple((PROPERTY + name, _value(properties[name])) for name in PROPERTIES if name in properties)
-    headers: Headers = tuple((name, _value(value)) for name, value in (message.headers or {}).items())
-    if content_type := properties.get("content_type"):
-        headers = (*headers, ("content-type", content_type))
+    headers, own = amqp_messages.read_headers(message)
     sent_at = properties.get("timestamp", 0)
     body = message.body if isinstance(message.body, bytes) else message.body.encode()
     return Found(
@@ -442,48 +489,12 @@ def _mark(body: bytes, headers: Headers) -> str:
     return hashlib.sha256(repr((body, kept)).encode(errors="surrogatepass")).hexdigest()[:12]
 
 
-def _value(value: Any, depth: int = 0) -> Value:
-    if depth > MAX_DEPTH:
-        return None
-    if isinstance(value, dict):
-        return {str(name): _value(each, depth + 1) for name, each in value.items()}
-    if isinstance(value, list):
-        return [_value(each, depth + 1) for each in value]
-    if isinstance(value, datetime):
-        return value.replace(tzinfo=value.tzinfo or UTC)
-    return value if isinstance(value, str | bytes | int | float | bool | None) else str(value)
-
-
-def _message(message: Outgoing) -> Any:
-    own = {name.removeprefix(PROPERTY): value for name, value in message.headers if name.startswith(PROPERTY)}
-    given: dict[str, Any] = {name: value for name, value in own.items() if name in PROPERTIES}
-    headers = {name: value for name, value in message.headers if not name.startswith(PROPERTY)}
-    content_type = message.content_type or headers.pop("content-type", None)
-    given |= {"content_type": str(content_type)} if content_type else {}
-    given |= {"message_id": message.message_id} if message.message_id else {}
-    return amqp.Message(message.body, application_headers=headers, delivery_mode=2, **given)
-
-
 def _written(message: Any) -> int | None:
     """Return the size of the headers and properties in AMQP's format, or None if they can't be encoded."""
     try:
-        length = len(message._serialize_properties())
+        return len(message._serialize_properties())
     except NO_WAY:
         return None
-    # RabbitMQ closes the connection on NaN and infinity.
-    return length if _is_finite(message.properties.get("application_headers", {})) else None
-
-
-def _is_finite(value: Any) -> bool:
-    match value:
-        case float():
-            return math.isfinite(value)
-        case dict():
-            return all(_is_finite(each) for each in value.values())
-        case list():
-            return all(_is_finite(each) for each in value)
-        case _:
-            return True
 
 
 def _said(problem: BaseException) -> str:

@@ -2,6 +2,7 @@
 
 import json
 from datetime import UTC, datetime
+from itertools import chain
 from typing import Any
 
 import redis
@@ -10,15 +11,18 @@ from redis.exceptions import MovedError
 from redis.maint_notifications import MaintNotificationsConfig
 from redis.retry import Retry
 
+from registry.dead_letters import exact_json
+
 from .base import (
     MADE_ANEW,
     MAX_BYTES,
     MESSAGE_ID,
+    REDIS_FIELDS,
+    REGISTRY_PREFIX,
     Broker,
     BrokerError,
     Depth,
     Found,
-    Headers,
     Log,
     Looked,
     NoSuchPlace,
@@ -27,6 +31,7 @@ from .base import (
     Place,
     Sent,
     Unreachable,
+    Value,
     first,
     text_of,
     unwritable,
@@ -35,6 +40,9 @@ from .base import (
 BODY = "body"
 ALL_FIELDS = "*"
 """The kind of a place whose body is made of all fields of an entry, as JSON."""
+RAW_NAME = "redis:name:"
+"""The prefix of headers that hold the bytes of a field name that isn't UTF-8."""
+Fields = list[tuple[bytes, bytes]]
 AT_ONCE = 50
 """The maximum number of entries per request, because their size is unknown until they arrive."""
 TIMEOUT_S = 10
@@ -65,6 +73,8 @@ class RedisStreams(Log, Broker):
             socket_connect_timeout=TIMEOUT_S,
             maint_notifications_config=stays,
         )
+        # By default, the client returns an entry as a dictionary, which loses repeated fields.
+        self.redis.set_response_callback("XRANGE", lambda entries, **_: entries)
         self._ask(self.redis.ping)
 
     def depth(self, *, reads: bool = False) -> Depth:
@@ -114,19 +124,19 @@ class RedisStreams(Log, Broker):
 
     def _range(self, least: str, last: str, limit: int) -> list[Found]:
         entries = self._ask(self.redis.xrange, self.name, min=least, max=last, count=limit)
-        return [self._found(position.decode(), fields) for position, fields in entries if fields]
+        return [self._read_entry(position.decode(), words) for position, words in entries if words]
 
     def send(self, message: Outgoing) -> Outcome:
         if why := unwritable(message):
             return Outcome(Sent.UNFIT, why)
-        if self.field in dict(message.headers):
+        fields = self._build_fields(message)
+        if self.field in dict(message.headers) and sum(name == self.field.encode() for name, _ in fields) > 1:
             return Outcome(Sent.UNFIT, f"A header is called {self.field}, as the field of {self.name} for the body is.")
-        fields: Any = self._fields(message)
         if not fields:
             return Outcome(Sent.UNFIT, f"{self.name} needs a JSON object, and this body is not one.")
         self._ask(self.redis.ping)
         try:
-            placed = self.redis.xadd(self.name, fields, nomkstream=True)
+            placed = self.redis.execute_command("XADD", self.name, "NOMKSTREAM", "*", *chain(*fields))  # type: ignore[no-untyped-call]
         except redis.ResponseError as refused:
             return Outcome(Sent.REFUSED, _said(refused))
         except redis.RedisError as lost:
@@ -156,21 +166,49 @@ class RedisStreams(Log, Broker):
         except redis.RedisError as refused:
             raise BrokerError(str(refused)) from None
 
-    def _found(self, position: str, fields: dict[bytes, bytes]) -> Found:
-        headers: Headers = tuple((name.decode(errors="replace"), value) for name, value in fields.items())
-        body = fields.get(self.field.encode())
-        if body is None:
-            body, headers = json.dumps({name: text_of(value) for name, value in headers}).encode(), ()
+    def _read_entry(self, position: str, words: list[bytes]) -> Found:
+        fields = list(zip(words[::2], words[1::2], strict=True))
+        body = dict(fields).get(self.field.encode())
+        if body is not None:
+            fields.remove((self.field.encode(), body))
+            headers = _read_headers(fields)
+        elif self.field == ALL_FIELDS:
+            body, headers = _write_members(fields), []
         else:
-            headers = tuple(each for each in headers if each[0] != self.field)
-        return Found(position, body, headers, None, first(headers, MESSAGE_ID), _moment(position))
+            ours = [field for field in fields if field[0].startswith(REGISTRY_PREFIX.encode())]
+            body = _write_members([field for field in fields if field not in ours])
+            headers = [*_read_headers(ours), (REDIS_FIELDS, f"It has no field {self.field}. The body is all fields.")]
+        return Found(position, body, tuple(headers), None, first(tuple(headers), MESSAGE_ID), _moment(position))
 
-    def _fields(self, message: Outgoing) -> dict[str, bytes | str]:
+    def _build_fields(self, message: Outgoing) -> Fields:
         if self.field == ALL_FIELDS:
-            return _members(message.body)
-        named = {name: value if isinstance(value, bytes) else text_of(value) for name, value in message.headers}
-        named |= {MESSAGE_ID: message.message_id} if message.message_id else {}
-        return {self.field: message.body, **named}
+            return _read_members(message.body)
+        by_name = dict(message.headers)
+        fields = [
+            (_encode(by_name.get(RAW_NAME + name, name)), _encode(value))
+            for name, value in message.headers
+            if name != REDIS_FIELDS and not name.startswith(RAW_NAME)
+        ]
+        if REDIS_FIELDS in by_name:
+            members = _read_members(message.body)
+            return [*members, *fields] if members else []
+        if message.message_id and not first(message.headers, MESSAGE_ID):
+            fields.append((MESSAGE_ID.encode(), message.message_id.encode()))
+        return [(self.field.encode(), message.body), *fields]
+
+
+def _read_headers(fields: Fields) -> list[tuple[str, Value]]:
+    headers: list[tuple[str, Value]] = []
+    for raw_name, value in fields:
+        name = raw_name.decode(errors="backslashreplace")
+        headers.append((name, value))
+        if name.encode() != raw_name:
+            headers.append((RAW_NAME + name, raw_name))
+    return headers
+
+
+def _encode(value: Value) -> bytes:
+    return value if isinstance(value, bytes) else text_of(value).encode()
 
 
 def _said(refused: redis.ResponseError) -> str:
@@ -181,17 +219,27 @@ def _said(refused: redis.ResponseError) -> str:
     )
 
 
-def _members(body: bytes) -> dict[str, bytes | str]:
-    """Return the members of a JSON object as fields, or {} if the body isn't one."""
+def _write_members(fields: Fields) -> bytes:
+    """Return the fields as a JSON object. A byte that isn't UTF-8 becomes an escape from \\udc80 to \\udcff."""
+    members = (": ".join(json.dumps(word.decode(errors="surrogateescape")) for word in field) for field in fields)
+    return ("{" + ", ".join(members) + "}").encode()
+
+
+def _read_members(body: bytes) -> Fields:
+    """Return the members of a JSON object as fields, or [] if the body isn't one. Only strings are unquoted."""
     try:
-        told = json.loads(body)
-    except ValueError:
-        return {}
-    return (
-        {name: text_of(value).encode(errors="replace") for name, value in told.items()}
-        if isinstance(told, dict)
-        else {}
-    )
+        members = exact_json.split_object(body.decode())
+        return [(_encode_escapes(name), _encode_escapes(_unquote(value))) for name, value in members]
+    except (ValueError, RecursionError):
+        return []
+
+
+def _unquote(value: str) -> str:
+    return json.loads(value) if value.startswith('"') else value
+
+
+def _encode_escapes(text: str) -> bytes:
+    return text.encode(errors="surrogateescape")
 
 
 def _order(position: bytes | str) -> tuple[int, int]:

@@ -14,8 +14,13 @@ from botocore.config import Config
 from botocore.exceptions import BotoCoreError, ClientError, ParamValidationError
 
 from .base import (
+    ATTEMPT,
     MAX_BYTES,
     MESSAGE_ID,
+    REGISTRY_PREFIX,
+    SQS_MAX_ATTRIBUTES,
+    SQS_PREFIXES,
+    SQS_TRACE,
     Broker,
     BrokerError,
     Depth,
@@ -41,16 +46,11 @@ CUSTODY_S = 120
 """How many seconds the messages stay invisible to other consumers. If committing took longer, another consumer could
 receive them too.
 """
-SYSTEM = "sqs:"
-TYPE = "sqs-type:"
-"""The prefix of headers that hold the type of an attribute that is neither a plain string nor binary. They are sent
-too.
-"""
+SYSTEM, TYPE = SQS_PREFIXES
 PLAIN = frozenset({"", "String", "Binary"})
 AT_ONCE = 10
 KNOWN_BY = ("ce_id", "ce-id", "cloudevents:id", "cloudevents_id", MESSAGE_ID)
 """Headers that may contain the id by which consumers recognize a message: SQS assigns a new id at each send."""
-MAX_ATTRIBUTES = 10
 NAME = re.compile(r"(?!aws\.|amazon\.)[a-z0-9_.-]{1,256}", re.IGNORECASE | re.ASCII)
 """Valid header names."""
 UNFIT = re.compile("[^\t\n\r -\ud7ff\ue000-\ufffd\U00010000-\U0010ffff]")
@@ -220,11 +220,12 @@ def _value(attribute: dict[str, Any]) -> Value:
 
 def _details(message: Outgoing, queue: str) -> dict[str, Any]:
     types = {name.removeprefix(TYPE): text_of(each) for name, each in message.headers if name.startswith(TYPE)}
-    given = {name: value for name, value in message.headers if not name.startswith((SYSTEM, TYPE))}
-    if message.message_id and not first(message.headers, *KNOWN_BY):
-        given[MESSAGE_ID] = message.message_id
-    named = {name: _attribute(value, types.get(name, "")) for name, value in given.items()}
-    details: dict[str, Any] = {"MessageAttributes": {name: each for name, each in named.items() if each}}
+    values = {name: value for name, value in message.headers if not name.startswith(SQS_PREFIXES)}
+    candidates = {name: _attribute(value, types.get(name, "")) for name, value in values.items()}
+    attributes = {name: attribute for name, attribute in candidates.items() if attribute}
+    details: dict[str, Any] = {"MessageAttributes": _fit_registry_attributes(attributes, message)}
+    if trace := first(message.headers, SQS_TRACE):
+        details["MessageSystemAttributes"] = {SQS_TRACE.removeprefix(SYSTEM): _attribute(trace, "")}
     if queue.endswith(".fifo"):
         details["MessageGroupId"] = (message.key or b"-").decode(errors="replace")
         # For five minutes SQS drops messages with a known deduplication id, and still confirms them. So each dead
@@ -238,6 +239,17 @@ def _details(message: Outgoing, queue: str) -> dict[str, Any]:
     return details
 
 
+def _fit_registry_attributes(attributes: dict[str, Any], message: Outgoing) -> dict[str, Any]:
+    """Return the message's own attributes, and as many of the registry's as SQS has room for, the most useful first."""
+    own = {name: attribute for name, attribute in attributes.items() if not name.startswith(REGISTRY_PREFIX)}
+    extras = {ATTEMPT: attributes[ATTEMPT]} if ATTEMPT in attributes else {}
+    if message.message_id and not first(message.headers, *KNOWN_BY):
+        extras[MESSAGE_ID] = _attribute(message.message_id, "")
+    extras |= {name: attribute for name, attribute in attributes.items() if name not in own}
+    room = max(0, SQS_MAX_ATTRIBUTES - len(own))
+    return own | dict(list(extras.items())[:room])
+
+
 def _unfit(body: str, attributes: dict[str, Any]) -> str:
     """Describe the content that SQS can't carry, or return "". SQS itself reports messages that are too large."""
     if not body:
@@ -246,8 +258,8 @@ def _unfit(body: str, attributes: dict[str, Any]) -> str:
         return f"SQS carries no body with the character U+{ord(found[0]):04X}."
     if (name := next((each for each in attributes if not NAME.fullmatch(each)), None)) is not None:
         return f"SQS cannot carry a header called {name!r}."
-    if len(attributes) > MAX_ATTRIBUTES:
-        return f"SQS carries {MAX_ATTRIBUTES} headers, but it has {len(attributes)}, including those the registry adds."
+    if len(attributes) > SQS_MAX_ATTRIBUTES:
+        return f"SQS carries {SQS_MAX_ATTRIBUTES} headers, but it has {len(attributes)}."
     return ""
 
 

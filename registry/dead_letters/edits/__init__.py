@@ -59,7 +59,7 @@ def start(letter: DeadLetter, *, base: int | None = None, by: Person) -> Start:
     newest = _newest(letter)
     key = base if base is not None else newest.pk if newest else ORIGINAL
     begun = _begun(letter, key)
-    shown = masking.shown(begun.opened, letter.source.masked)
+    shown = masking.shown(begun.opened, Mask(letter.source.masked).bind(begun.original))
     fields = zip(begun.opened.headers, shown.headers, strict=True)
     headers = tuple(validation.field(value, each) for (_, value), each in fields)
     return Start(key, newest, shown, validation.fixed_body(shown), headers)
@@ -106,7 +106,7 @@ def edit(
     if newest and newest.pk != seen:
         raise EditedMeanwhile(newest)
     begun = _begun(held, base)
-    before, mask = begun.opened, Mask(held.source.masked)
+    before, mask = begun.opened, Mask(held.source.masked).bind(begun.original, begun.opened)
     after = replace(
         before,
         body=before.body
@@ -114,10 +114,11 @@ def edit(
         else validation.body(reading, before.body, validation.text(body), mask, is_new_event),
         headers=validation.headers(reading, before.headers, headers, mask),
     )
+    validation.check_encoding(reading, before.body, after)
     reading.done()
     wire_id = f"reg:{uuid.uuid4()}" if is_new_event else begun.wire_id
     sent = _begun(held, newest.pk) if newest else begun
-    if Begun(after, wire_id) == sent:
+    if (after, wire_id) == (sent.opened, sent.wire_id):
         raise Conflict("No changes.", "Make a change, or redrive the message as it is.")
     after = validation.named(after, wire_id) if is_new_event else after
     made = PayloadEdit.objects.create(
@@ -127,7 +128,7 @@ def edit(
         reason=reason,
         wire_id=wire_id,
         schema_problem=_schema_problem(held, after),
-        summary=fitted(edit_diff.between(payloads.opened(held), after, mask.names).summary, 300),
+        summary=fitted(edit_diff.between(begun.original, after, mask.names).summary, 300),
         **payloads.closed(held, after.body, after.headers),
     )
     told = {
@@ -146,10 +147,11 @@ def edit(
 
 @dataclass(frozen=True, slots=True)
 class Begun:
-    """A payload, and the id it is sent with."""
+    """A payload, the id it is sent with, and the unedited payload."""
 
     opened: Opened
     wire_id: str
+    original: Opened
 
 
 def newest(letters: Iterable[Any]) -> QuerySet[PayloadEdit]:
@@ -165,12 +167,12 @@ def _newest(letter: DeadLetter) -> PayloadEdit | None:
 def _begun(letter: DeadLetter, base: int) -> Begun:
     original = payloads.opened(letter)
     if base == ORIGINAL:
-        return Begun(original, letter.wire_id)
+        return Begun(original, payloads.open_wire_id(letter), original)
     found = letter.edits.filter(pk=base).first() if base < 2**63 else None
     if found is None:
         raise Conflict("The edit this form started from no longer exists.", "Start from the original message.")
     found.letter = letter
-    return Begun(payloads.opened_edit(found, original=original), found.wire_id)
+    return Begun(payloads.opened_edit(found, original=original), found.wire_id, original)
 
 
 def edit_diffs_of(letter: DeadLetter, made: Iterable[PayloadEdit], *, by: Person) -> dict[int, EditDiff]:

@@ -4,13 +4,12 @@ Values the source hides are hidden on both sides. The result says that a hidden 
 value.
 """
 
-import json
 from collections import defaultdict
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, replace
 from typing import Any, Literal
 
-from registry.dead_letters import masking
+from registry.dead_letters import exact_json, masking
 from registry.dead_letters.brokers import Headers
 from registry.dead_letters.masking import BODY, Mask, Shown, ShownHeader
 from registry.dead_letters.payloads import Opened
@@ -73,8 +72,8 @@ class EditDiff:
 
 def between(before: Opened, after: Opened, masked: Iterable[str]) -> EditDiff:
     """Compare two payloads of a message."""
-    mask = Mask(masked)
-    old, new = masking.shown(before, mask.names), masking.shown(after, mask.names)
+    mask = Mask(masked).bind(before, after)
+    old, new = masking.shown(before, mask), masking.shown(after, mask)
     found = _bodies(before.body, after.body, old, new, mask)
     return replace(found, headers=_headers(before.headers, after.headers, mask))
 
@@ -126,7 +125,7 @@ def _hidden(before: bytes, after: bytes, mask: Mask) -> tuple[str, ...]:
 def _at(value: Any, steps: Sequence[str | int]) -> str:
     for step in steps:
         value = value[step]
-    return json.dumps(value, sort_keys=True)
+    return exact_json.dump(value, sort_keys=True)
 
 
 def _headers(before: Headers, after: Headers, mask: Mask) -> tuple[HeaderChange, ...]:
@@ -136,7 +135,7 @@ def _headers(before: Headers, after: Headers, mask: Mask) -> tuple[HeaderChange,
 
 
 def _shown(headers: Headers, mask: Mask) -> Iterable[tuple[ShownHeader, tuple[str, Any]]]:
-    return zip(masking.shown(Opened(b"", headers), mask.names).headers, headers, strict=True)
+    return zip(masking.shown(Opened(b"", headers), mask).headers, headers, strict=True)
 
 
 def _named(headers: Iterable[ShownHeader]) -> list[tuple[ShownHeader, str]]:

@@ -1,9 +1,8 @@
 """Replaces the masks in an edited body by the hidden values, each in its original place. Other masks are refused."""
 
-import json
 from typing import Any
 
-from registry.dead_letters import masking
+from registry.dead_letters import exact_json, masking
 from registry.dead_letters.masking import HIDDEN, Mask
 
 MAX_LOST = 20
@@ -16,7 +15,6 @@ class Unmasking:
 
     def __init__(self, new: Any, old: Any, mask: Mask) -> None:
         self.mask = mask
-        self.is_restored = False
         self.lost: list[str] = []
         self.value = self._value(new, old, ())
 
@@ -32,7 +30,6 @@ class Unmasking:
 
     def _hidden(self, old: Any, steps: Steps) -> Any:
         if old is not _NOTHING and next(self.mask.found(old, steps), None) == steps:
-            self.is_restored = True
             return old
         return HIDDEN if old == HIDDEN else self._none(steps)
 
@@ -66,7 +63,7 @@ class Unmasking:
 
 def _written(value: Any) -> str:
     """Return a value as comparable text, in which 1, 1.0 and true differ."""
-    return json.dumps(value, sort_keys=True)
+    return exact_json.dump(value, sort_keys=True)
 
 
 def _holds_mask(value: Any) -> bool:

@@ -1,18 +1,20 @@
 """Converts an edited message from its displayed form back to a payload, and validates the changes. Pure functions."""
 
+import codecs
 import json
 import re
 from collections import Counter
 from collections.abc import Sequence
+from contextlib import suppress
 from dataclasses import dataclass, replace
 from itertools import zip_longest
 from typing import Any
 
-from registry.dead_letters import failure_headers, masking
-from registry.dead_letters.brokers import Headers, Value
+from registry.dead_letters import exact_json, failure_headers, masking
+from registry.dead_letters.brokers import Headers, Value, first
 from registry.dead_letters.edits.unmasking import Unmasking
 from registry.dead_letters.masking import HIDDEN, Mask, Shown, ShownHeader
-from registry.dead_letters.parsing import ID, TYPE
+from registry.dead_letters.parsing import CONTENT_TYPE, ID, TYPE
 from registry.dead_letters.payloads import Opened
 from registry.record.findings import InvalidRecord
 from registry.services.text import Reading, browsed, is_keepable
@@ -22,10 +24,22 @@ MAX_HEADERS = 200
 MAX_NUMBER_LENGTH = 25
 SOURCE = ("ce_source", "ce-source", "cloudevents:source", "cloudevents_source")
 LOCKED = frozenset(
-    {*ID, *TYPE, *SOURCE, "message-id", "nats-msg-id", "amqp:user_id", "traceparent", "tracestate", "b3"}
+    {
+        *ID,
+        *TYPE,
+        *SOURCE,
+        "message-id",
+        "nats-msg-id",
+        "amqp:user_id",
+        "amqp:message_id",
+        "traceparent",
+        "tracestate",
+        "b3",
+    }
 )
-LOCKED_BEGINNINGS = ("x-b3-", "x-stream-")
+LOCKED_BEGINNINGS = ("x-b3-", "x-stream-", "redis:name:")
 ENVELOPE = ("id", "source", "type", "specversion")
+_CHARSET = re.compile(r'charset="?([\w-]{1,40})', re.IGNORECASE)
 _LINE_ENDS = re.compile("(\r\n|\r|\n)")
 
 
@@ -75,7 +89,8 @@ def body(reading: Reading, before: bytes, given: str, mask: Mask, is_new_event: 
     if len(given.encode()) > MAX_BODY_SIZE:
         reading.refuse("body", f"is longer than {MAX_BODY_SIZE:,} bytes", "Shorten it.")
         return before
-    seen, plain = masking.shown(Opened(before), mask.names), before.decode(errors="replace")
+    mask = mask.bind(Opened(before))
+    seen, plain = masking.shown(Opened(before), mask), before.decode(errors="replace")
     if given in (browsed(seen.body), browsed(plain)):
         return before
     if why := fixed_body(seen):
@@ -85,10 +100,10 @@ def body(reading: Reading, before: bytes, given: str, mask: Mask, is_new_event: 
         old = masking.parsed(before)
     except InvalidRecord:
         return _with_line_ends_of(plain, given).encode()
-    return _json(reading, old, given, mask, is_new_event)
+    return _json(reading, before, old, given, mask, is_new_event)
 
 
-def _json(reading: Reading, old: Any, given: str, mask: Mask, is_new_event: bool) -> bytes:
+def _json(reading: Reading, before: bytes, old: Any, given: str, mask: Mask, is_new_event: bool) -> bytes:
     try:
         new = masking.parsed(given.encode())
     except InvalidRecord as refused:
@@ -97,12 +112,23 @@ def _json(reading: Reading, old: Any, given: str, mask: Mask, is_new_event: bool
     made = Unmasking(new, old, mask) if mask else None
     for path in made.lost if made else ():
         reading.refuse(path, "refers to a value that doesn't exist", "Enter the value, or leave the list unchanged.")
+    new = made.value if made else new
     now = new if isinstance(new, dict) else {}
     for name in ENVELOPE if _is_event(old) else ():
         if now.get(name) != old.get(name) and not (name == "id" and is_new_event):
             reading.refuse(f"body.{name}", "is locked: it identifies the event", "Leave it unchanged.")
-    is_restored = made and made.is_restored
-    return (json.dumps(made.value, ensure_ascii=False) if made and is_restored else given).encode()
+    return exact_json.rewrite(before, new)
+
+
+def check_encoding(reading: Reading, before: bytes, after: Opened) -> None:
+    """Refuse characters that would be written as UTF-8 into a body that is labelled with another encoding."""
+    if not before.isascii() or after.body.isascii():
+        return
+    charset = _CHARSET.search(first(after.headers, *CONTENT_TYPE))
+    encoding = charset[1] if charset else first(after.headers, "amqp:content_encoding")
+    with suppress(LookupError, ValueError):
+        if codecs.lookup(encoding).name != "utf-8":
+            reading.refuse("body", f"is labelled as {encoding}, but edits are UTF-8", "Use only ASCII characters.")
 
 
 def _with_line_ends_of(before: str, given: str) -> str:
@@ -125,7 +151,7 @@ def headers(reading: Reading, before: Headers, given: Sequence[tuple[str, str]],
     if len(given) > max(MAX_HEADERS, len(before)):
         reading.refuse("headers", f"are more than {MAX_HEADERS}", "Leave some out.")
         return before
-    shown = masking.shown(Opened(b"", before), mask.names).headers
+    shown = masking.shown(Opened(b"", before), mask).headers
     left = [(each, browsed(was.name), browsed(was.value)) for each, was in zip(before, shown, strict=True)]
     kept: list[tuple[str, Value] | None] = []
     for name, value in given:
@@ -170,14 +196,15 @@ def _like(was: Value, text: str) -> Value:
 
 def named(event: Opened, wire_id: str) -> Opened:
     """Set the new id in each place where the event contains its id."""
-    headers = tuple((name, wire_id if name.lower() in (*ID, "message-id") else value) for name, value in event.headers)
+    id_headers = (*ID, "message-id", "amqp:message_id")
+    headers = tuple((name, wire_id if name.lower() in id_headers else value) for name, value in event.headers)
     try:
         value = masking.parsed(event.body)
     except InvalidRecord:
         return replace(event, headers=headers)
     if not _is_event(value):
         return replace(event, headers=headers)
-    return replace(event, headers=headers, body=json.dumps({**value, "id": wire_id}, ensure_ascii=False).encode())
+    return replace(event, headers=headers, body=exact_json.rewrite(event.body, {**value, "id": wire_id}))
 
 
 def _is_event(value: Any) -> bool:

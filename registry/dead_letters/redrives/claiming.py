@@ -6,18 +6,20 @@ from datetime import datetime, timedelta
 from typing import Any
 
 from django.db import IntegrityError, transaction
-from django.db.models import Exists, Max, OuterRef, Q, QuerySet, Value
+from django.db.models import Count, Exists, Max, OuterRef, Q, QuerySet, Value
 from django.utils import timezone
 
 from registry.dead_letters import ledger, payloads
 from registry.dead_letters.brokers import ELSEWHERE, Outgoing, first
+from registry.dead_letters.masking import Mask
+from registry.dead_letters.origins import Origin
 from registry.dead_letters.payloads import Opened
 from registry.dead_letters.redrives import messages
 from registry.dead_letters.redrives.leases import Lease, hold
 from registry.dead_letters.redrives.waves import BATCH, left_of_wave, uncertain_items, waiting_items
 from registry.errors import Conflict
-from registry.models import DeadLetter, DeadLetterSource, RedriveAttempt, RedriveItem, RedriveJob
-from registry.sealing import Seal, Unsealed
+from registry.models import DeadLetter, RedriveAttempt, RedriveItem, RedriveJob
+from registry.sealing import Seal
 
 WINDOW = 200
 AHEAD = timedelta(seconds=5)
@@ -41,6 +43,23 @@ class Claim:
     """
 
 
+@dataclass(frozen=True, slots=True)
+class Content:
+    """What is sent for an item: its edit or the original, with the id and the origin."""
+
+    payload: Opened
+    wire_id: str
+    origin: Origin
+
+
+@dataclass(frozen=True, slots=True)
+class History:
+    """The earlier attempts to send a message."""
+
+    last_number: int = 0
+    deliveries: int = 0
+
+
 def claim(lease: Lease, *, resends: bool) -> list[Claim]:
     """Commit the next attempts, at most one per ordering key, before anything is sent."""
     try:
@@ -60,19 +79,19 @@ def _claim_batch(lease: Lease, resends: bool) -> list[Claim]:
     opened = _openable(job, chosen)
     if not opened:
         return []
-    now, tried = timezone.now(), _tried(chosen)
+    now, histories = timezone.now(), _load_histories(chosen)
     attempts = RedriveAttempt.objects.bulk_create(
         RedriveAttempt(
             pk=messages.new_number(),
             item=item,
             letter=item.letter,
-            number=tried.get(item.letter_id, 0) + 1,
+            number=histories[item.letter_id].last_number + 1,
             fence=lease.fence,
-            wire_id=item.edit.wire_id if item.edit else item.letter.wire_id,
+            wire_id=content.wire_id,
             claimed_at=now,
             lease_until=job.lease_until or now,
         )
-        for item, _ in opened
+        for item, content in opened
     )
     keys = [item.letter_id for item, _ in opened]
     for was in (Letter.QUEUED, Letter.UNCERTAIN):
@@ -85,10 +104,12 @@ def _claim_batch(lease: Lease, resends: bool) -> list[Claim]:
     return [
         Claim(
             attempt,
-            messages.outgoing(holds, attempt, redriven=item.letter.redrive_count),
+            messages.outgoing(
+                content.payload, attempt, content.origin, deliveries=histories[item.letter_id].deliveries
+            ),
             was_uncertain=item.state == Item.UNCERTAIN,
         )
-        for attempt, (item, holds) in zip(attempts, opened, strict=True)
+        for attempt, (item, content) in zip(attempts, opened, strict=True)
     ]
 
 
@@ -196,42 +217,42 @@ def _leave_behind(job: RedriveJob, key: str, refused: Age) -> None:
     RedriveItem.objects.filter(job=job, letter__in=keys).update(state=Item.SKIPPED, note=why, settled_at=now)
 
 
-def _tried(items: Iterable[RedriveItem]) -> dict[int, int]:
-    """Return the number of the last attempt for each message."""
-    found = RedriveAttempt.objects.filter(letter__in=[each.letter_id for each in items]).order_by()
-    return dict(found.values_list("letter").annotate(Max("number")))
+def _load_histories(items: Iterable[RedriveItem]) -> dict[int, History]:
+    histories = {item.letter_id: History() for item in items}
+    attempts = RedriveAttempt.objects.filter(letter__in=histories).order_by().values_list("letter")
+    deliveries = Count("item", filter=Q(item__state=Item.SENT), distinct=True)
+    rows = attempts.annotate(last_number=Max("number"), deliveries=deliveries)
+    return histories | {letter_id: History(*counts) for letter_id, *counts in rows}
 
 
-def _openable(job: RedriveJob, chosen: Iterable[RedriveItem]) -> list[tuple[RedriveItem, Opened]]:
-    """Return the items with their decrypted payloads. Messages whose payload was deleted are reopened instead."""
+def _openable(job: RedriveJob, chosen: Iterable[RedriveItem]) -> list[tuple[RedriveItem, Content]]:
+    """Return the items with their content. Messages whose payload was deleted, or whose origin contradicts the
+    destination, are reopened instead.
+    """
     opened = []
     seal = Seal(job.source.sealed_key)
     for item in chosen:
         item.letter.source = job.source
         try:
-            opened.append((item, _opened(item, seal)))
+            opened.append((item, _open_content(item, seal)))
         except Conflict as gone:
             _leave_out(item, f"{gone.message} {gone.fix}".strip())
     return opened
 
 
-def why_sealed(source: DeadLetterSource) -> str:
-    """Return why the payloads of the source can't be decrypted, or "" if they can."""
-    try:
-        Seal(source.sealed_key)
-    except Unsealed as why:
-        return f"Its message bodies can't be decrypted. {why}"
-    return ""
-
-
-def _opened(item: RedriveItem, seal: Seal) -> Opened:
-    if item.edit is None:
-        opened = payloads.opened(item.letter, seal=seal)
-        if why := first(opened.headers, ELSEWHERE):
-            raise Conflict("The message itself was not collected.", why)
-        return opened
-    item.edit.letter = item.letter
-    return payloads.opened_edit(item.edit)
+def _open_content(item: RedriveItem, seal: Seal) -> Content:
+    """Raises Conflict if the message must not be sent."""
+    source, original = item.letter.source, payloads.opened(item.letter, seal=seal)
+    origin = messages.find_origin(source, original)
+    if origin.conflict:
+        conflict = Mask(source.masked).bind(original).redact(origin.conflict)
+        raise Conflict(messages.describe_conflict(source, conflict), "")
+    if item.edit is not None:
+        item.edit.letter = item.letter
+        return Content(payloads.opened_edit(item.edit, original=original), item.edit.wire_id, origin)
+    if why := first(original.headers, ELSEWHERE):
+        raise Conflict("The message itself was not collected.", why)
+    return Content(original, payloads.open_wire_id(item.letter, seal=seal), origin)
 
 
 def _leave_out(item: RedriveItem, why: str) -> None:

@@ -8,8 +8,8 @@ from django.db import transaction
 from django.db.models import Exists, OuterRef
 from django.utils import timezone
 
-from registry.dead_letters import edits, ledger
-from registry.dead_letters.redrives import jobs
+from registry.dead_letters import edits, ledger, refreshing
+from registry.dead_letters.redrives import jobs, messages
 from registry.dead_letters.redrives.leases import Lease, Lost, hold
 from registry.dead_letters.redrives.plan import second_because
 from registry.dead_letters.redrives.route import Route, route_of
@@ -28,11 +28,17 @@ def gather(lease: Lease, until: float) -> None:
     """Add the selected messages in chunks. If the worker dies, the next one continues."""
     route = route_of(lease.job.source)
     try:
-        while _gather_chunk(lease, route):
+        while _refresh_chunk(lease.job) or _gather_chunk(lease, route):
             if time.monotonic() >= until:
                 raise Lost
     except Invalid as refused:
         stop(lease, f"Its messages can't be collected. {refused}. {refused.fix}")
+
+
+def _refresh_chunk(job: RedriveJob) -> bool:
+    """Refresh stale messages, because their errors decide whether they are sent. Return whether there were any."""
+    stale = DeadLetter.objects.filter(source=job.source, is_stale=True).of_state(Letter.OPEN)
+    return stale.exists() and bool(refreshing.refresh_batch(job.source_id, stale))
 
 
 @transaction.atomic
@@ -71,7 +77,10 @@ def _item(
 ) -> RedriveItem:
     clause = None if job.override_reason else route.clause(letter.failed_status, letter.failed_code)  # type: ignore[attr-defined]
     item = RedriveItem(job=job, letter=letter, position=position, edit_id=edit)
-    if clause:
+    if letter.origin_conflict:
+        note = messages.describe_conflict(job.source, letter.origin_conflict)
+        item.state, item.note, item.settled_at = Item.SKIPPED, note, now
+    elif clause:
         item.state, item.note, item.settled_at = Item.SKIPPED, str(clause)[:500], now
     return item
 

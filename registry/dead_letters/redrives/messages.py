@@ -3,11 +3,15 @@ own.
 """
 
 import secrets
+from contextlib import suppress
 
-from registry.dead_letters import failure_headers
+from registry.dead_letters import exact_json, failure_headers
 from registry.dead_letters.brokers import ATTEMPT, Headers, Outgoing
+from registry.dead_letters.brokers.base import REDIS_FIELDS
+from registry.dead_letters.failure_headers.hops import read_hops
+from registry.dead_letters.origins import Destination, Origin, compare_origin
 from registry.dead_letters.payloads import Opened
-from registry.models import RedriveAttempt
+from registry.models import DeadLetterSource, RedriveAttempt
 
 ROOT, NUMBER = "x-registry-root", "x-registry-no"
 NUMBERS = range(10**14, 10**15)
@@ -23,13 +27,39 @@ def new_number() -> int:
     return secrets.choice(NUMBERS)
 
 
-def outgoing(opened: Opened, attempt: RedriveAttempt, *, redriven: int) -> Outgoing:
-    """Build the message for this attempt. `redriven` is how often the message was redriven before."""
-    letter = attempt.letter
+def find_origin(source: DeadLetterSource, payload: Opened) -> Origin:
+    """Compare the origin in an unedited payload with the source's topic."""
+    kind, headers = source.broker.kind, payload.headers
+    if kind == "redis-streams" and (source.place_kind == "*" or REDIS_FIELDS in dict(headers)):
+        # The fields about the failure are part of the body.
+        with suppress(ValueError, RecursionError):
+            members = exact_json.split_object(payload.body.decode())
+            headers += tuple((name, exact_json.parse_at(value, 0)) for name, value in members)
+    destination = Destination(kind, source.topic, source.topic_kind, source.place, source.origin_aliases)
+    return compare_origin(read_hops(headers, kind), destination)
+
+
+def describe_conflict(source: DeadLetterSource, conflict: str) -> str:
+    return f"It failed in {conflict}, but this source sends to {source.topic}."[:500]
+
+
+def outgoing(opened: Opened, attempt: RedriveAttempt, origin: Origin, *, deliveries: int) -> Outgoing:
+    """Build the message for this attempt. `deliveries` is how often this dead letter was sent and then reopened."""
+    letter, source = attempt.letter, attempt.letter.source
     ours: Headers = (
         (ATTEMPT, str(attempt.pk)),
         (ROOT, str(letter.root_id or letter.pk)),
-        (NUMBER, str(redriven + 1)),
+        (NUMBER, str(letter.redrive_count + deliveries + 1)),
     )
-    headers = (*failure_headers.stripped(opened.headers), *ours)
-    return Outgoing(opened.body, headers, opened.key, attempt.wire_id, once=str(letter.pk))
+    keeps_partition = source.partitioner == DeadLetterSource.Partitioner.ORIGINAL
+    return Outgoing(
+        opened.body,
+        (*failure_headers.stripped(opened.headers, source.broker.kind), *ours),
+        opened.key,
+        attempt.wire_id,
+        # A broker that removes duplicates must not take a reopened message for its earlier delivery.
+        once=f"{letter.pk}.{deliveries}" if deliveries else str(letter.pk),
+        routing_key=origin.routing_key,
+        partition=origin.partition if keeps_partition else None,
+        partitioner=DeadLetterSource.Partitioner.MURMUR2 if keeps_partition else source.partitioner,
+    )

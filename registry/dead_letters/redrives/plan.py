@@ -12,7 +12,8 @@ from django.db.models import Case, Count, Exists, F, Max, Min, OuterRef, Q, Quer
 from django.utils import timezone
 
 from registry import permissions
-from registry.dead_letters import actions, guarantees
+from registry.dead_letters import actions, guarantees, payloads, refreshing
+from registry.dead_letters.redrives import differences
 from registry.dead_letters.redrives.route import Clause, Route, route_of
 from registry.dead_letters.redrives.selector import Selector, in_time
 from registry.models import DeadLetter, DeadLetterSource, PayloadEdit, Person, RedriveItem, RedriveJob
@@ -25,6 +26,8 @@ MAX_GRACE_S = 60
 MAX_PLAN_MS = 15_000
 """The maximum duration of each statement of a plan."""
 EXAMPLES = 5
+MAX_LISTED = 20
+MAX_REFRESHED_BATCHES = 4
 State = DeadLetter.State
 # Only looks up the last processed message of each ordering key, so that each key is read once, however many messages it
 # has.
@@ -42,6 +45,26 @@ _OVERTAKEN = """
     SELECT count(DISTINCT chosen.ordering_key), count(*), array_agg(DISTINCT chosen.ordering_key)
     FROM chosen JOIN done USING (ordering_key) WHERE chosen.died_at < done.last
 """
+_DIFFERENCES = """
+    SELECT difference, count(*) FROM ({chosen}) chosen, unnest(chosen.differences) difference
+    GROUP BY 1 ORDER BY 2 DESC, 1 LIMIT %s
+"""
+
+
+@dataclass(frozen=True, slots=True)
+class OtherOrigin:
+    """Messages that failed in another topic, queue or exchange than the destination."""
+
+    origin: str
+    letters: int
+
+
+@dataclass(frozen=True, slots=True)
+class Difference:
+    """Something that is not sent as the broker had it, and in how many messages."""
+
+    text: str
+    letters: int
 
 
 @dataclass(frozen=True, slots=True)
@@ -84,9 +107,18 @@ class Plan:
     """
     others: int
     """The number of selected messages that aren't open and so are skipped, up to the same limit."""
+    from_elsewhere: int
+    """The number of messages that are skipped because their origin contradicts the destination."""
+    other_origins: tuple[OtherOrigin, ...]
+    """The most frequent of those origins."""
     sending: int
-    """The number of messages that would be sent: all except the forbidden ones. The fields below only describe these.
+    """The number of messages that would be sent: all except those from elsewhere and the forbidden ones. The fields
+    below only describe these.
     """
+    unknown_origin: int
+    """The number of messages whose headers allow no comparison with the destination."""
+    differences: tuple[Difference, ...]
+    has_more_differences: bool
     oldest_at: datetime | None
     newest_at: datetime | None
     window: str
@@ -131,6 +163,14 @@ class Plan:
     def not_sent(self) -> int:
         return sum(each.letters for each in self.forbidden)
 
+    @property
+    def skipped(self) -> int:
+        return self.not_sent + self.from_elsewhere + self.others
+
+    @property
+    def from_unlisted_origins(self) -> int:
+        return self.from_elsewhere - sum(origin.letters for origin in self.other_origins)
+
     def kept(self) -> dict[str, Any]:
         """Return the plan as JSON, as it is stored with the redrive."""
         told: dict[str, Any] = _plain(asdict(self))
@@ -145,7 +185,7 @@ def make_plan(
     rate_per_minute: int | None = None,
     sends_forbidden: bool = False,
 ) -> Plan:
-    """Compute the plan without changing anything, in a constant number of statements. Raises Invalid."""
+    """Compute the plan in a constant number of statements, apart from refreshing stale messages. Raises Invalid."""
     permissions.require_redriver(by)
     route = route_of(source)
     chosen = selector.of(source)
@@ -154,11 +194,17 @@ def make_plan(
     with in_time(MAX_PLAN_MS, Problem("letters", "are too many to check", fix)):
         total = _up_to_most(found)
         found = found if total <= MAX_LETTERS else found.none()
+        origins, stale = _count_origins(source, found)
+        found = found.exclude(origin_conflict__gt="")
         failures = _failures(found, route, sends_forbidden=sends_forbidden)
         counted = _together(failures)
-        overtaken = _overtaken(source, _sent(found, route, failures)) if counted["keyed"] else Overtaken()
+        sendable = _sent(found, route, failures)
+        overtaken = _overtaken(source, sendable) if counted["keyed"] else Overtaken()
+        own_differences = _count_differences(sendable) if counted.pop("differing") else []
         others = _up_to_most(chosen.exclude(state=State.OPEN).order_by())
     sending = counted.pop("letters")
+    from_elsewhere = sum(origin.letters for origin in origins)
+    common_differences = [Difference(text, sending) for text in differences.describe_common_differences(source)]
     rate = rate_per_minute or route.rate_per_minute
     grade = guarantees.grade(route)
     return Plan(
@@ -166,10 +212,14 @@ def make_plan(
         topic=source.topic,
         topic_kind=source.topic_kind,
         version=route.release.revision.version if route.release else "",
-        refusals=tuple(_refusals(route, sending, total)),
+        refusals=tuple(_refusals(route, sending, total, from_elsewhere=from_elsewhere, stale=stale)),
         total=total,
         others=others,
+        from_elsewhere=from_elsewhere,
+        other_origins=tuple(origins[:MAX_LISTED]),
         sending=sending,
+        differences=(*own_differences[:MAX_LISTED], *common_differences),
+        has_more_differences=len(own_differences) > MAX_LISTED,
         window=route.record.deduplication.window or "",
         forbidden=_forbidden(failures),
         is_ordered=route.is_ordered,
@@ -221,15 +271,41 @@ def grace(source: DeadLetterSource) -> timedelta:
     return timedelta(seconds=min(source.returns_within_seconds, MAX_GRACE_S))
 
 
-def _refusals(route: Route, sending: int, total: int) -> list[str]:
+def _refusals(route: Route, sending: int, total: int, *, from_elsewhere: int, stale: int) -> list[str]:
     found = [route.refusal] if route.refusal else []
     if not total:
         found.append("None of these messages is open.")
     elif total > MAX_LETTERS:
         found.append(f"One redrive sends at most {MAX_LETTERS:,} messages; choose fewer.")
+    elif stale:
+        unchecked = f"{stale:,} of these messages are still being checked. Try again in a minute."
+        found.append(payloads.why_sealed(route.source) or unchecked)
+    elif from_elsewhere == total:
+        found.append(f"All of these messages failed elsewhere than in {route.source.topic}.")
     elif not sending:
         found.append("The design says not to retry these. Give a reason to send them anyway.")
     return found
+
+
+def _count_origins(source: DeadLetterSource, letters: QuerySet[DeadLetter]) -> tuple[list[OtherOrigin], int]:
+    """Return the origins that contradict the destination, and the number of messages that are stale even after some
+    were refreshed.
+    """
+    counts = letters.values_list("origin_conflict").annotate(Count("pk"), stale=Count("pk", filter=Q(is_stale=True)))
+    rows = list(counts)
+    if any(stale for *_, stale in rows):
+        for _ in range(MAX_REFRESHED_BATCHES):
+            refreshing.refresh_batch(source.pk, letters)
+        rows = list(counts.all())
+    origins = [OtherOrigin(origin, count) for origin, count, _ in rows if origin]
+    return sorted(origins, key=lambda origin: (-origin.letters, origin.origin)), sum(stale for *_, stale in rows)
+
+
+def _count_differences(letters: QuerySet[DeadLetter]) -> list[Difference]:
+    chosen, parameters = letters.values("differences").query.sql_with_params()
+    with connection.cursor() as cursor:
+        cursor.execute(_DIFFERENCES.format(chosen=chosen), [*parameters, MAX_LISTED + 1])
+        return [Difference(*row) for row in cursor.fetchall()]
 
 
 def _up_to_most(found: QuerySet[DeadLetter]) -> int:
@@ -264,6 +340,8 @@ def _failures(found: QuerySet[DeadLetter], route: Route, *, sends_forbidden: boo
         "unchecked_schema": Count("pk", filter=Q(problem__isnull=True)),
         "edited": Count("pk", filter=Q(is_edited=True)),
         "keyed": Count("pk", filter=~Q(ordering_key="")),
+        "unknown_origin": Count("pk", filter=Q(origin_conflict__isnull=True)),
+        "differing": Count("pk", filter=~Q(differences=[])),
     }
     looked_at: Any = found.annotate(is_edited=Exists(edits), problem=problem)
     if sends_forbidden or not route.forbids:
@@ -279,7 +357,16 @@ def _failure(status: str | None, code: str | None, counts: Mapping[str, Any], ro
 def _together(failures: list[_Failure]) -> dict[str, Any]:
     """Add up the counts of the messages that would be sent."""
     sent = [each.counts for each in failures if each.clause is None]
-    numbers = ("letters", "older_than_window", "failing_schema", "unchecked_schema", "edited", "keyed")
+    numbers = (
+        "letters",
+        "older_than_window",
+        "failing_schema",
+        "unchecked_schema",
+        "edited",
+        "keyed",
+        "unknown_origin",
+        "differing",
+    )
     return {
         **{name: sum(each[name] for each in sent) for name in numbers},
         "oldest_at": min(filter(None, (each["oldest_at"] for each in sent)), default=None),

@@ -71,7 +71,9 @@ def came_back(source: DeadLetterSource, found: Found, at: datetime, *, group_key
     if attempt is None:
         return Lineage(told="Its headers name a redrive attempt that does not exist for this source.")
     parent = attempt.letter
-    if first(found.headers, ROOT) != str(parent.root_id or parent.pk):
+    root = first(found.headers, ROOT)
+    had_no_room = not root and source.broker.kind == "sqs"
+    if root != str(parent.root_id or parent.pk) and not had_no_room:
         return Lineage(told="Its headers name a redrive attempt of another message.")
     if attempt.state == Tried.REFUSED:
         return Lineage(told="Its headers name a redrive attempt that was not sent.")
@@ -160,7 +162,9 @@ def _arrive(letter_of: Mapping[int, int], at: datetime) -> None:
     held = list(open_ones.select_for_update().order_by("pk"))
     reported = [each for each in held if each.pk in letter_of]
     others = [each for each in held if each.pk not in letter_of and each.state == Tried.CLAIMED]
-    take_back(reported, at)
+    # A message that was presumed resolved may have been reopened since.
+    delivered = RedriveAttempt.objects.filter(pk__in=letter_of, letter__in=keys, state=Tried.CONFIRMED)
+    take_back([*delivered, *reported], at)
     for state, attempts in ((Tried.CONFIRMED, reported), (Tried.UNKNOWN, others)):
         RedriveAttempt.objects.filter(pk__in=[each.pk for each in attempts]).update(
             state=state, settled_at=at, why=DONE

@@ -15,7 +15,9 @@ from django.utils import timezone
 
 from registry.dead_letters import connections, guarantees, restore_detection
 from registry.dead_letters.brokers import Broker, BrokerError, Sent
-from registry.dead_letters.redrives.claiming import Claim, claim, why_sealed
+from registry.dead_letters.masking import Mask
+from registry.dead_letters.payloads import Opened, why_sealed
+from registry.dead_letters.redrives.claiming import Claim, claim
 from registry.dead_letters.redrives.gathering import gather
 from registry.dead_letters.redrives.leases import Lease, Lost, Share, take
 from registry.dead_letters.redrives.plan import grace
@@ -167,17 +169,24 @@ def _send_all(broker: Broker, claims: Sequence[Claim], lease: Lease) -> list[Tol
             continue
         try:
             outcome = broker.send(each.message)
-            # The broker's answer may quote the message, including characters that the database refuses.
-            told.append(Told(each, _KNOWN[outcome.sent], fitted(outcome.why, MAX_WHY_LENGTH)))
+            told.append(Told(each, _KNOWN[outcome.sent], _clean_answer(outcome.why, each)))
             stopped = told[-1].why if outcome.sent == Sent.UNKNOWN else ""
         except BrokerError as problem:
             stopped = fitted(str(problem), MAX_WHY_LENGTH)
             told.append(Told(each, Known.NOT_SENT, stopped))
         except Exception as surprise:
             log.exception("sending failed in a way its client does not speak of")
-            stopped = fitted(f"{type(surprise).__name__}: {surprise}", MAX_WHY_LENGTH)
+            stopped = _clean_answer(f"{type(surprise).__name__}: {surprise}", each)
             told.append(Told(each, Known.UNKNOWN, stopped))
     return told
+
+
+def _clean_answer(answer: str, claim: Claim) -> str:
+    """A broker's answer may quote the message, including masked values and characters that the database refuses."""
+    if not answer:
+        return ""
+    mask = Mask(claim.attempt.letter.source.masked).bind(Opened(claim.message.body, claim.message.headers))
+    return fitted(mask.redact(answer), MAX_WHY_LENGTH)
 
 
 _KNOWN = {

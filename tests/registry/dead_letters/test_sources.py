@@ -1,5 +1,6 @@
 """Sources are taken from the approved design, and only counted until their owner agrees to more."""
 
+import json
 from collections.abc import Callable
 from importlib import import_module
 from typing import Any
@@ -7,7 +8,7 @@ from typing import Any
 import pytest
 from django.apps import apps
 
-from registry.dead_letters import designs, guarantees, hiding, reading_modes, sources
+from registry.dead_letters import designs, guarantees, hiding, payloads, reading_modes, sources
 from registry.dead_letters.masking import HIDDEN
 from registry.dead_letters.redrives.plan import second_because
 from registry.dead_letters.redrives.route import Route, route_of
@@ -162,10 +163,12 @@ def test_changes_are_kept_and_told_once(define: Define, cora: Person) -> None:
 def test_what_is_hidden_from_now_on_is_taken_out_of_what_was_kept_in_clear(define: Define, cora: Person) -> None:
     made = define(searchable=["tenant", "email"])
     quoted = "$.email: 'ann@example.com' is not of type 'integer'"
-    one = letters.letter(made, facts={"tenant": "nl", "email": "ann@example.com"}, schema_problem=quoted)
-    other = letters.letter(made, facts={"tenant": "nl"}, schema_problem="")
+    facts = {"tenant": "nl", "email": "ann@example.com"}
+    one = letters.letter(made, body=json.dumps(facts).encode(), facts=facts, schema_problem=quoted)
+    other = letters.letter(made, headers=[("tenant", "nl")], facts={"tenant": "nl"}, schema_problem="")
     said = '{"email": "ann@example.com"}'
     unchecked = letters.letter(made, schema_problem=None, message=said, error_class=said)
+    payloads.forget([unchecked.pk])
     elsewhere = letters.letter(define(place="other"), message=said)
     terms: Any = {"retention_days": 7, "max_redrives": 3, "unknown_policy": "", "returns_within_seconds": 60}
     sources.change(made, masked=["email"], searchable=["tenant"], by=cora, **terms)
@@ -173,8 +176,8 @@ def test_what_is_hidden_from_now_on_is_taken_out_of_what_was_kept_in_clear(defin
         each.refresh_from_db()
     assert (one.facts, one.schema_problem, one.message) == ({"tenant": "nl"}, hiding.UNQUOTED, "")
     assert (other.facts, other.schema_problem) == ({"tenant": "nl"}, "")
-    # Fields in JSON text aren't masked one by one, so the whole text is hidden. Messages that weren't checked have no
-    # schema problem.
+    # Without the payload, the masked values are unknown, so the whole text is hidden. Messages that weren't checked
+    # have no schema problem.
     assert (unchecked.message, unchecked.error_class, unchecked.schema_problem) == (HIDDEN, HIDDEN, None)
     assert DeadLetterGroup.objects.get(pk=unchecked.group_id).error_class == HIDDEN
     assert elsewhere.message == said

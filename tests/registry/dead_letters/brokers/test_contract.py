@@ -676,7 +676,7 @@ def test_an_attribute_is_sent_again_as_of_the_type_it_was(world: SqsWorld, place
     world.client.send_message(QueueUrl=world.queue(place), MessageBody="{}", MessageAttributes=given)
     broker, topic = at(world, place, opened), world.place()
     [found] = taken_from(broker)
-    sent = Outgoing(found.body, (*failure_headers.stripped(found.headers), ("x-registry-no", "1")))
+    sent = Outgoing(found.body, (*failure_headers.stripped(found.headers, "sqs"), ("x-registry-no", "1")))
     assert at(world, topic, opened).send(sent).sent == Sent.CONFIRMED
     [again] = world.received(topic)
     given["x-registry-no"] = {"DataType": "String", "StringValue": "1"}

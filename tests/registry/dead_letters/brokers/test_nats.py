@@ -159,7 +159,7 @@ def test_a_message_that_a_consumer_gave_up_is_found_where_nats_tells_of_it(world
     death = failure_headers.read(here.headers)
     assert (death.origin, death.origin_position) == (orders.name, "sequence 1")
     assert (death.consumer, death.reason) == (f"{orders.name}-reader", "terminated" if terminates else "max_deliver")
-    assert dict(failure_headers.stripped(here.headers)) == {"order": "1"}
+    assert dict(failure_headers.stripped(here.headers, "nats")) == {"order": "1"}
     assert ELSEWHERE in dict(gone.headers)
 
 

@@ -366,12 +366,6 @@ class NatsWorld(World):
 
 class KafkaWorld(World):
     broker = "kafka"
-    cannot_carry = (
-        *World.cannot_carry,
-        Outgoing(b"x" * 1_500_000),
-        Outgoing(b"{}", (("stack", "x" * 1_500_000),)),
-        Outgoing(b"{}", (), b"x" * 1_500_000),
-    )
 
     def __init__(self, url: str) -> None:
         super().__init__(url)

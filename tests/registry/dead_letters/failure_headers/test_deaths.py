@@ -86,19 +86,21 @@ def test_a_number_nobody_can_write_down_says_nothing() -> None:
 @pytest.mark.parametrize("name", samples.names())
 def test_what_a_broker_or_library_wrote_does_not_go_along_again(name: str) -> None:
     sample = samples.headers(samples.sample(name)["headers"])
-    kept = dict(failure_headers.stripped((*sample, ("x-registry-attempt", "7"))))
+    kept = dict(failure_headers.stripped((*sample, ("x-registry-attempt", "7")), "nats"))
     assert not failure_headers.read(tuple(kept.items())).families
     assert "x-registry-attempt" not in kept
 
 
 def test_the_senders_own_headers_go_along() -> None:
     sent: Headers = tuple((name, "x") for name in ALIVE)
-    assert failure_headers.stripped(sent) == sent
+    assert failure_headers.stripped(sent, "rabbitmq") == sent
 
 
 @pytest.mark.parametrize("namespace", sorted(each for family in FAMILIES for each in family.owns if each[-1] in ".-:"))
 def test_of_a_namespace_nothing_goes_along(namespace: str) -> None:
-    assert failure_headers.stripped(((f"{namespace}anything", "x"), (namespace[:-1], "x"))) == ((namespace[:-1], "x"),)
+    assert failure_headers.stripped(((f"{namespace}anything", "x"), (namespace[:-1], "x")), "nats") == (
+        (namespace[:-1], "x"),
+    )
 
 
 def test_text_is_never_taken_for_the_bytes_of_a_number() -> None:
@@ -164,8 +166,15 @@ def test_a_forged_origin_changes_no_other_part_of_any_family(name: str, forged: 
 
 
 def test_no_header_chooses_where_a_letter_is_sent_or_what_a_broker_does_with_it() -> None:
-    sent = ("CC", "BCC", "Nats-Rollup", "nats:subject", "amqp:user_id", "X-Registry-Root", "sqs:MessageGroupId")
-    assert failure_headers.stripped(tuple((name, "x") for name in sent)) == ()
+    commands = {
+        "rabbitmq": ("CC", "BCC", "amqp:user_id"),
+        "nats": ("Nats-Rollup", "nats:subject"),
+        "sqs": ("sqs:SenderId",),
+    }
+    for kind, names in commands.items():
+        assert failure_headers.stripped(tuple((name, "x") for name in (*names, "X-Registry-Root")), kind) == ()
+    harmless = (("CC", "x"), ("Nats-Rollup", "x"))
+    assert failure_headers.stripped(harmless, "kafka") == harmless
 
 
 def test_deliveries_out_of_the_queue_it_lies_in_are_no_tries_of_its_consumer() -> None:
@@ -257,7 +266,7 @@ HOSTILE: dict[str, Headers] = {
 def test_a_megabyte_of_hostile_headers_costs_next_to_nothing(name: str) -> None:
     began = time.process_time()
     failure_headers.read(HOSTILE[name])
-    failure_headers.stripped(HOSTILE[name])
+    failure_headers.stripped(HOSTILE[name], "rabbitmq")
     assert time.process_time() - began < 1
 
 

@@ -98,7 +98,7 @@ def test_a_listed_name_stands_in_a_sample_and_is_read(name: str) -> None:
     assert found, "no sample has it"
     if name in ONLY_LEFT_OUT:
         assert all(
-            each not in failure_headers.stripped(headers)
+            each not in failure_headers.stripped(headers, "rabbitmq")
             for headers in found
             for each in headers
             if is_of(each[0], name)

@@ -1,0 +1,156 @@
+"""Reads the topics, queues and exchanges in which a message failed, from the headers of all families."""
+
+import re
+from collections.abc import Callable
+from dataclasses import dataclass
+from itertools import zip_longest
+from urllib.parse import unquote
+
+from registry.dead_letters.brokers.base import ATTEMPT, Headers, Value, text_of
+
+from .base import WHOLE, Fields, count, packed, tables, text
+
+
+@dataclass(frozen=True, slots=True)
+class Hop:
+    """A place in which a message failed."""
+
+    name: str = ""
+    """The topic, queue or subject; "" if only the exchange is known."""
+    partition: int | None = None
+    exchange: str | None = None
+    """The exchange that delivered the message; "" for the default exchange, None if it isn't known."""
+    routing_keys: tuple[str, ...] = ()
+    stream: str = ""
+    """The NATS stream that contains the subject."""
+    is_expiry: bool = False
+    """Whether the message expired there, which is often only the delay before a retry."""
+
+
+def _strip_host(address: str) -> str:
+    return address.partition("@")[0]
+
+
+def _parse_masstransit_address(address: str) -> str:
+    path = address.partition("?")[0].removeprefix("queue:").removeprefix("exchange:")
+    if rider := re.search(r"://[^/]*/(?:[^/]+/)?kafka/([^/]+)", path):
+        return unquote(rider[1])
+    return unquote(path.rstrip("/").rpartition("/")[2])
+
+
+def _parse_pulsar_topic(address: str) -> str:
+    return re.sub(r"-partition-\d+$", "", address.rpartition("/")[2])
+
+
+def _parse_entity_path(path: str) -> str:
+    return re.split("/subscriptions/", path, flags=re.IGNORECASE)[0]
+
+
+def _parse_arn(arn: str) -> str:
+    return arn.rpartition(":")[2]
+
+
+@dataclass(frozen=True, slots=True)
+class OriginHeader:
+    """A header that names a topic or queue. Libraries repeat it for each failure."""
+
+    name: str
+    partition: str = ""
+    parse: Callable[[str], str] = str
+    is_newest_first: bool = False
+
+
+SQS_HEADERS = (
+    OriginHeader("sqs:deadletterqueuesourcearn", parse=_parse_arn),
+    OriginHeader("deadletterqueuesourcearn", parse=_parse_arn),
+)
+LIBRARY_HEADERS = (
+    OriginHeader("kafka_dlt-original-topic", "kafka_dlt-original-partition"),
+    OriginHeader("kafka_original-topic", "kafka_original-partition"),
+    OriginHeader("__connect.errors.topic", "__connect.errors.partition"),
+    OriginHeader("__streams.errors.topic", "__streams.errors.partition"),
+    OriginHeader("__dlq.errors.topic", "__dlq.errors.partition"),
+    OriginHeader("delayed-retry-topic", "delayed-retry-partition", is_newest_first=True),
+    OriginHeader("dead-letter-topic", "dead-letter-partition", is_newest_first=True),
+    OriginHeader("x-original-topic", "x-original-partition"),
+    OriginHeader("nservicebus.failedq", parse=_strip_host),
+    OriginHeader("mt-fault-inputaddress", parse=_parse_masstransit_address),
+    OriginHeader("rbs2-source-queue", parse=_strip_host),
+    OriginHeader("topic_poisoned"),
+    OriginHeader("dlq-original-topic"),
+    OriginHeader("real_topic", parse=_parse_pulsar_topic),
+    OriginHeader("deadlettersource", parse=_parse_entity_path),
+)
+"""Google Pub/Sub and Knative are missing: they name a subscription or a URL, which says nothing about the topic."""
+
+
+def read_hops(headers: Headers, broker_kind: str) -> list[Hop]:
+    """Return the places in which the message failed, the most reliable first: what this broker recorded, what libraries
+    and other brokers recorded, then expiries. Within each of these, the latest failure is first.
+    """
+    fields = Fields(headers)
+    values: dict[str, list[Value]] = {}
+    for name, value in headers:
+        values.setdefault(name.lower(), []).append(value)
+    by_broker = {
+        "rabbitmq": _read_rabbitmq(fields),
+        "nats": _read_advisory(fields),
+        "sqs": _read_origin_headers(values, SQS_HEADERS),
+    }
+    hops = by_broker.pop(broker_kind, [])
+    hops += _read_origin_headers(values, LIBRARY_HEADERS)
+    hops += _read_spring_amqp(fields)
+    for other_hops in by_broker.values():
+        hops += other_hops
+    return sorted(hops, key=lambda hop: hop.is_expiry)
+
+
+def _read_origin_headers(values: dict[str, list[Value]], origin_headers: tuple[OriginHeader, ...]) -> list[Hop]:
+    hops = []
+    for header in origin_headers:
+        names, partitions = values.get(header.name, []), values.get(header.partition, [])
+        if len(partitions) != len(names):
+            partitions = []
+        pairs = list(zip_longest(names, partitions))
+        if not header.is_newest_first:
+            pairs.reverse()
+        hops += [Hop(header.parse(text(name)), count(packed(partition, WHOLE))) for name, partition in pairs]
+    return [hop for hop in hops if hop.name]
+
+
+def _read_rabbitmq(fields: Fields) -> list[Hop]:
+    deaths = tables(fields.value("x-death", "x-opt-deaths"))
+    if not deaths:
+        deaths = [_read_summary(fields, prefix) for prefix in ("x-last-death-", "x-first-death-")]
+    return [_read_death(death) for death in deaths if text(death.get("queue"))]
+
+
+def _read_summary(fields: Fields, prefix: str) -> dict[str, Value]:
+    return {name: fields.value(prefix + name) for name in ("queue", "exchange", "reason")}
+
+
+def _read_death(death: dict[str, Value]) -> Hop:
+    exchange, keys = death.get("exchange"), death.get("routing-keys")
+    return Hop(
+        name=text(death.get("queue")),
+        exchange=None if exchange is None else text(exchange),
+        routing_keys=tuple(map(text_of, keys)) if isinstance(keys, list) else (),
+        is_expiry=text(death.get("reason")) == "expired",
+    )
+
+
+def _read_spring_amqp(fields: Fields) -> list[Hop]:
+    exchange, key = fields.value("x-original-exchange"), fields.value("x-original-routingkey")
+    if exchange is None and key is None:
+        return []
+    keys = () if key is None else (text_of(key),)
+    # In the default exchange the routing key is the queue's name, except after a redrive, which keeps the original key.
+    names_queue = not text(exchange) and ATTEMPT not in fields.names
+    return [Hop(name=text(key) if names_queue else "", exchange=text(exchange), routing_keys=keys)]
+
+
+def _read_advisory(fields: Fields) -> list[Hop]:
+    stream, subject = fields.text("nats:stream"), fields.text("nats:subject")
+    if not stream or not subject or subject.startswith("$JS."):
+        return []
+    return [Hop(name=subject, stream=stream)]

@@ -1,0 +1,156 @@
+"""Finds the masked values of one message in any text, also where an error quotes them escaped or in another case."""
+
+import base64
+import html
+import json
+import re
+from collections.abc import Iterable, Iterator
+from typing import Any
+from urllib.parse import quote, quote_plus
+
+from registry.dead_letters import exact_json
+
+HIDDEN = "•••••"
+WORD_LENGTH = 6
+"""Shorter values only count as whole words or numbers: Ann isn't hidden in Annotation."""
+FEW = 100
+"""Up to this many values are searched one by one."""
+MAX_LABELS = 5_000
+"""The maximum number of values that are read after field names in one text."""
+_BASE64 = re.compile(r"[A-Za-z0-9+/]{4,}={0,2}")
+
+
+class HiddenValues:
+    """Values that must not be displayed."""
+
+    def __init__(self, values: Iterable[str] = ()) -> None:
+        self.values = frozenset(value.strip() for value in values) - {"", HIDDEN}
+        self._spellings = {_fold(spelling) for value in self.values for spelling in _spell(value)}
+        self._lengths: dict[str, set[int]] = {}
+        for spelling in self._spellings:
+            self._lengths.setdefault(spelling[:2], set()).add(len(spelling))
+
+    def redact(self, text: str) -> str:
+        """Return the text with dots in place of each value."""
+        parts, position = [], 0
+        for start, end in sorted(self._find(text)):
+            if start >= position:
+                parts += [text[position:start], HIDDEN]
+            position = max(position, end)
+        return "".join(parts) + text[position:]
+
+    def occur_in(self, text: str) -> bool:
+        return any(self._find(text))
+
+    def occur_encoded_in(self, content: str | bytes) -> bool:
+        """Whether a value is in binary data or in Base64, where it can't be replaced."""
+        if not self.values:
+            return False
+        raw = content if isinstance(content, bytes) else content.encode(errors="replace")
+        text = raw.decode(errors="replace")
+        if "\ufffd" in text or "\0" in text:
+            return any(map(self.occur_in, decode_loosely(raw)))
+        if len(text) % 4 or not _BASE64.fullmatch(text):
+            return False
+        decoded = base64.b64decode(text).decode(errors="replace")
+        return "\ufffd" not in decoded and self.occur_in(decoded)
+
+    def _find(self, text: str) -> Iterator[tuple[int, int]]:
+        folded = _fold(text) if self.values else ""
+        for spelling in self._list_candidates(folded):
+            start = folded.find(spelling)
+            while start >= 0:
+                end = start + len(spelling)
+                if len(spelling) >= WORD_LENGTH or _stands_alone(folded, start, end):
+                    yield start, end
+                start = folded.find(spelling, start + 1)
+
+    def _list_candidates(self, folded: str) -> set[str]:
+        if len(self._spellings) <= FEW:
+            return self._spellings
+        candidates = self._spellings & set(folded)
+        for start in range(len(folded)):
+            for length in self._lengths.get(folded[start : start + 2], ()):
+                if folded[start : start + length] in self._spellings:
+                    candidates.add(folded[start : start + length])
+        return candidates
+
+
+def list_scalars(value: Any) -> Iterator[str]:
+    """Yield the texts and numbers in a value. True, false and null say too little to be searched for."""
+    match value:
+        case dict():
+            yield from list_scalars(list(value.values()))
+        case list():
+            for item in value:
+                yield from list_scalars(item)
+        case bytes():
+            yield value.decode(errors="replace")
+        case bool():
+            return
+        case exact_json.Number():
+            yield from (value.text, repr(float(value)))
+        case str() | int() | float():
+            yield str(value)
+
+
+def list_labelled_values(text: str, names: Iterable[str]) -> Iterator[str]:
+    """Yield what follows these field names in JSON or XML that is part of a text, broken, or too large to parse."""
+    lowered = text.lower()
+    name = "|".join(re.escape(name) for name in names if name in lowered)
+    if not name:
+        return
+    for variant in {text, text.replace('\\"', '"')}:
+        labels = re.finditer(rf'"(?:{name})"\s*:\s*', variant, re.IGNORECASE)
+        for _, label in zip(range(MAX_LABELS), labels, strict=False):
+            yield from _read_labelled_value(variant, label.end())
+    element = rf"<(?:\w+:)?(?:{name})(?:\s[^<>]{{0,500}})?>(?:<!\[CDATA\[)?([^<]*?)(?:\]\]>)?(?=<|\Z)"
+    attribute = rf"""\b(?:{name})=(?:"([^"]*)"|'([^']*)')"""
+    for match in re.finditer(f"{element}|{attribute}", text, re.IGNORECASE):
+        yield html.unescape(match[match.lastindex or 0])
+
+
+def decode_loosely(raw: bytes) -> list[str]:
+    """Return the texts that bytes of an unknown encoding may stand for."""
+    if b"\0" in raw:
+        return [raw.decode(encoding, errors="replace") for encoding in ("utf-8", "latin-1", "utf-16-le", "utf-16-be")]
+    try:
+        return [raw.decode()]
+    except UnicodeDecodeError:
+        return [raw.decode(errors="replace"), raw.decode("cp1252", errors="replace")]
+
+
+def _read_labelled_value(text: str, start: int) -> list[str]:
+    try:
+        return list(list_scalars(exact_json.parse_at(text, start)))
+    except (ValueError, RecursionError):
+        # The text was cut in the middle of the value.
+        return re.findall(r'[:\[,]\s*"([^"\n]+)', ":" + text[start : start + 2_000].partition("\n")[0])[:20]
+
+
+def _spell(value: str) -> set[str]:
+    if value.isascii() and value.isalnum():
+        return {value}
+    escaped = (json.dumps(value), json.dumps(value, ensure_ascii=False), repr(value))
+    encoded = value.encode(errors="replace")
+    return {
+        *(value, html.escape(value), html.escape(value, quote=False), value.replace("'", "''")),
+        *(quote(encoded, safe=""), quote(encoded, safe="/@"), quote_plus(encoded)),
+        *(text[1:-1] for text in escaped),
+    }
+
+
+def _fold(text: str) -> str:
+    """Return the text in lower case, with each character at its position."""
+    return text.replace("İ", "i").lower().replace("ς", "σ")
+
+
+def _stands_alone(text: str, start: int, end: int) -> bool:
+    return not _is_same_word(text[start - 1 : start], text[start]) and not _is_same_word(
+        text[end : end + 1], text[end - 1]
+    )
+
+
+def _is_same_word(neighbour: str, edge: str) -> bool:
+    pair = neighbour + edge
+    return bool(neighbour) and pair.isascii() and (pair.isalpha() or pair.isdigit())

@@ -1,0 +1,116 @@
+"""Names what differs between a message as the broker had it and as a redrive sends it. Pure functions."""
+
+from collections.abc import Iterator
+
+from registry.dead_letters import failure_headers
+from registry.dead_letters.brokers.amqp_tables import INEXACT
+from registry.dead_letters.brokers.base import (
+    AMQP_TYPES,
+    AMQP_UNREAD,
+    KAFKA_UNREAD,
+    SQS_MAX_ATTRIBUTES,
+    SQS_PREFIXES,
+    Headers,
+    first,
+    text_of,
+)
+from registry.dead_letters.origins import Origin
+from registry.dead_letters.payloads import Opened
+from registry.models import DeadLetterSource
+from registry.services.text import fitted
+
+MAX_DIFFERENCES = 20
+MAX_NAME_LENGTH = 100
+OF_ALL_MESSAGES = {
+    "kafka": "Each record gets the time of the redrive as its timestamp.",
+    "nats": "Each message gets a new sequence number and time.",
+    "rabbitmq": "Each message is sent as persistent.",
+    "redis-streams": "Each entry gets a new entry id.",
+    "sqs": "Each message gets a new SQS message id, time, sender and deduplication id.",
+}
+TO_A_QUEUE = "It arrives through the default exchange, with its routing key unless another queue has that name."
+
+
+def describe_common_differences(source: DeadLetterSource) -> tuple[str, ...]:
+    """Return what differs in every message of this source."""
+    differences = ["Headers about the failure are removed.", OF_ALL_MESSAGES[source.broker.kind]]
+    if source.broker.kind == "rabbitmq" and source.topic_kind != "exchange":
+        differences.append(TO_A_QUEUE)
+    return tuple(differences)
+
+
+def describe_differences(source: DeadLetterSource, payload: Opened, origin: Origin) -> list[str]:
+    """Return what else differs in this message."""
+    kind = source.broker.kind
+    headers = failure_headers.stripped(payload.headers, kind)
+    differences = [f"{_label(name)} is removed." for name in failure_headers.list_lost_headers(payload.headers, kind)]
+    match kind:
+        case "kafka":
+            differences += _describe_kafka(source, payload, origin)
+        case "nats":
+            differences += _describe_nats(headers)
+        case "rabbitmq":
+            differences += _describe_rabbitmq(source, headers, origin)
+        case "redis-streams":
+            differences += _describe_redis(source, headers)
+        case "sqs":
+            differences += _describe_sqs(headers)
+    differences = list(dict.fromkeys(differences))
+    if len(differences) > MAX_DIFFERENCES:
+        return [*differences[:MAX_DIFFERENCES], "Further headers are removed or changed."]
+    return differences
+
+
+def _describe_kafka(source: DeadLetterSource, payload: Opened, origin: Origin) -> Iterator[str]:
+    if KAFKA_UNREAD in dict(payload.headers):
+        yield "A header name is not UTF-8, so the message will be refused."
+    wants_original = source.partitioner == DeadLetterSource.Partitioner.ORIGINAL
+    if wants_original and payload.key is not None and origin.partition is None:
+        yield "The original partition is unknown, so murmur2 chooses one. See the source's settings."
+
+
+def _describe_nats(headers: Headers) -> Iterator[str]:
+    for name, value in headers:
+        if isinstance(value, bytes):
+            yield f"{_label(name)} is not UTF-8, so the message will be refused."
+        elif text_of(value) != text_of(value).strip():
+            yield f"{_label(name)} loses the white space around its value."
+
+
+def _describe_rabbitmq(source: DeadLetterSource, headers: Headers, origin: Origin) -> Iterator[str]:
+    if unread := first(headers, AMQP_UNREAD):
+        yield f"The client can't read {fitted(unread, MAX_NAME_LENGTH)}, so the message will be refused."
+    types = dict(headers).get(AMQP_TYPES)
+    for name, header_type in types.items() if isinstance(types, dict) else ():
+        if header_type == INEXACT:
+            yield f"{_label(name)} loses repeated names or deeply nested tables."
+    if source.topic_kind != "exchange":
+        return
+    if origin.routing_key is None:
+        yield "The original routing key is unknown, so the destination's is used."
+    elif origin.routing_key != source.topic.partition(":")[2]:
+        yield "The original routing key is used instead of the destination's."
+
+
+def _describe_redis(source: DeadLetterSource, headers: Headers) -> Iterator[str]:
+    if source.topic_kind == "*" and source.place_kind != "*":
+        yield from (f"{_label(name)} is removed." for name, _ in headers if not name.startswith("redis:"))
+    if (source.topic_kind or "body") != (source.place_kind or "body"):
+        yield "The body is written to other fields than it was read from, as the source's kinds say."
+
+
+def _describe_sqs(headers: Headers) -> Iterator[str]:
+    room = SQS_MAX_ATTRIBUTES - sum(not name.startswith(SQS_PREFIXES) for name, _ in headers)
+    if room < 1:
+        yield (
+            "There is no room for the attribute x-registry-attempt: its consumer can't report the message as processed,"
+            " and a new failure appears as another message."
+        )
+    if room < 2 and not first(headers, "message-id", "ce_id", "ce-id", "cloudevents:id", "cloudevents_id"):
+        yield "There is no room for the attribute message-id, which carries the original id."
+
+
+def _label(name: str) -> str:
+    if name.startswith("amqp:"):
+        return f"The property {fitted(name.removeprefix('amqp:'), MAX_NAME_LENGTH)}"
+    return f"The header {fitted(name, MAX_NAME_LENGTH)}"

@@ -1,0 +1,182 @@
+"""A masked value is also hidden where an error, a header, an id or another field repeats it."""
+
+import base64
+import json
+from typing import Any
+
+import pytest
+from django.test import Client
+from django.urls import reverse
+
+from registry.dead_letters import actions, edits, masking, payloads, refreshing, sources
+from registry.dead_letters.brokers import Found
+from registry.dead_letters.masking import HIDDEN
+from registry.dead_letters.payloads import Opened
+from registry.models import DeadLetter, DeadLetterGroup, DeadLetterSource, Integration, LetterWords, Person
+from registry.services.accounts import tokens
+from tests import letters
+from tests.console.browsing import browse, text
+from tests.registry.dead_letters.redrives import redriving
+from tests.registry.dead_letters.redrives.conftest import design_document as design_document
+from tests.registry.dead_letters.redrives.conftest import stream as stream
+from tests.registry.dead_letters.redrives.redriving import Stream
+
+pytestmark = pytest.mark.usefixtures("ann_in_team")
+
+MASKED = ["name", "customer.email"]
+FEIGN = "[503 Service Unavailable] during [POST] to [http://tax/quote]"
+ERROR = "dead-letter-reason"
+
+
+def build_message(number: int, name: str = "Pat Example", error: str = "Not a customer: {}") -> Found:
+    email = f"{name.split()[0].lower()}@example.org"
+    body = {"name": name, "customer": {"email": email}, "greeting": f"Dear {name}", "status": "NEW"}
+    headers = (
+        ("kafka_dlt-exception-fqcn", b"CustomerError"),
+        ("kafka_dlt-exception-message", error.format(name).encode()),
+        ("kafka_dlt-exception-stacktrace", f"Key (email)=({email}) already exists.\n\tat Shop.save".encode()),
+        ("reply-to", email),
+    )
+    return Found(f"{number}-0", json.dumps(body).encode(), headers, email.encode(), f"signup-{email}")
+
+
+def set_masks(source: DeadLetterSource, masked: list[str], *, by: Person) -> None:
+    settings: dict[str, Any] = {
+        "retention_days": 30,
+        "max_redrives": 3,
+        "unknown_policy": "",
+        "returns_within_seconds": 9,
+    }
+    sources.change(source, masked=masked, searchable=["greeting"], by=by, **settings)
+    source.refresh_from_db()
+
+
+def list_clear_text() -> str:
+    rows = [*DeadLetter.objects.values(), *DeadLetterGroup.objects.values(), *LetterWords.objects.values()]
+    return str(rows).lower()
+
+
+@pytest.fixture
+def source(approved: Integration, stream: Stream, ann: Person) -> DeadLetterSource:
+    return redriving.source(approved, stream.name, by=ann, searchable=["greeting"])
+
+
+@pytest.fixture(params=["before collection", "after collection"])
+def letter(request: pytest.FixtureRequest, source: DeadLetterSource, paul: Person) -> DeadLetter:
+    if request.param == "before collection":
+        set_masks(source, MASKED, by=paul)
+    letters.taken(source, build_message(1))
+    set_masks(source, MASKED, by=paul)
+    return source.letters.get()
+
+
+def test_no_page_export_or_endpoint_shows_the_value(letter: DeadLetter, oncall: Person, mallory: Person) -> None:
+    source = [letter.source_id]
+    actions.note(letter, text="I called Pat Example.", by=oncall)
+    _, token = tokens.issue_personal(name="laptop", person=oncall, by=oncall)
+    api, client = Client(headers={"authorization": f"Bearer {token}"}), browse(oncall)
+    responses = [
+        browse(mallory).get(reverse("source", args=source)),
+        *(client.get(reverse(page, args=source)) for page in ("source", "letters", "redrive-new")),
+        *(client.get(reverse(page, args=[letter.pk])) for page in ("letter", "letter-edit")),
+        client.get(reverse("cause", args=[*source, letter.group_id])),
+        *(client.get(reverse("letters-export", args=[*source, extension])) for extension in ("csv", "json")),
+        api.get(f"/api/v1/dead-letters/{letter.source_id}/letters"),
+        api.get(f"/api/v1/dead-letters/letters/{letter.pk}"),
+    ]
+    for response in responses:
+        content = response.getvalue().decode()
+        assert (response.status_code, "Pat Example" in content, "pat@" in content) == (200, False, False)
+    assert f"Key (email)=({HIDDEN}) already exists." in text(responses[4])
+    assert letter.message == letter.group.message == f"Not a customer: {HIDDEN}"
+    assert "pat e" not in list_clear_text()
+    assert "pat@" not in list_clear_text()
+
+
+def test_the_message_is_sent_with_its_values_and_its_id(letter: DeadLetter, stream: Stream, oncall: Person) -> None:
+    redriving.driven(redriving.begun(letter.source, by=oncall))
+    [message] = stream.messages()
+    assert message["body"].encode() == build_message(1).body
+    assert (message["message-id"], message["reply-to"]) == ("signup-pat@example.org", "pat@example.org")
+
+
+def test_an_edit_restores_copies_and_does_not_reveal_the_old_value(letter: DeadLetter, oncall: Person) -> None:
+    start = edits.start(letter, by=oncall)
+    body = start.shown.body.replace(f'"name": "{HIDDEN}"', '"name": "Sam Other"')
+    headers = [(header.name, header.value) for header in start.headers]
+    edit = edits.edit(letter, body=body, headers=headers, reason="Wrong name", by=oncall)
+    original, edited = build_message(1), payloads.opened_edit(edit)
+    assert edited.body == original.body.replace(b"Pat Example", b"Sam Other", 1)
+    assert (edited.headers, edit.wire_id) == (original.headers, original.message_id)
+    for page in ("letter", "letter-edit"):
+        content = browse(oncall).get(reverse(page, args=[letter.pk])).text
+        assert ("Pat Example" in content, "Sam Other" in content, "A new event" in content) == (False, False, False)
+
+
+def test_errors_that_differ_in_a_masked_value_have_one_cause(source: DeadLetterSource, paul: Person) -> None:
+    set_masks(source, MASKED, by=paul)
+    pat, sam, feign = letters.taken(
+        source, build_message(1), build_message(2, "Sam Other"), build_message(3, error=FEIGN)
+    )
+    assert pat.group_id == sam.group_id != feign.group_id
+    assert feign.message == FEIGN
+
+
+def test_errors_stay_hidden_until_a_worker_has_searched_them(
+    source: DeadLetterSource, paul: Person, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(refreshing, "BATCH", 1)
+    deleted, *_ = letters.taken(source, build_message(1, error="Who is {}"), build_message(2), build_message(3))
+    payloads.forget([deleted.pk])
+    set_masks(source, MASKED, by=paul)
+    errors = source.letters.order_by("pk").values_list("message", flat=True)
+    assert list(errors) == [HIDDEN, HIDDEN, f"Not a customer: {HIDDEN}"]
+    assert "pat e" not in list_clear_text()
+    assert refreshing.refresh_all() == 2
+    assert list(errors.all()) == [HIDDEN, *[f"Not a customer: {HIDDEN}"] * 2]
+
+
+def test_a_mask_can_be_added_after_an_edit_failed_its_schema(
+    source: DeadLetterSource, oncall: Person, paul: Person
+) -> None:
+    [letter] = letters.taken(source, build_message(1))
+    edit = {"reason": "Tried", "wire_id": letter.wire_id, "schema_problem": "'Pat Example' is not a number"}
+    letter.edits.create(by=oncall, at=letter.died_at, **edit, **payloads.closed(letter, b"{}", ()))
+    set_masks(source, MASKED, by=paul)
+    assert f"'{HIDDEN}' is not a number" in text(browse(oncall).get(reverse("letter", args=[letter.pk])))
+
+
+@pytest.mark.parametrize(
+    ("body", "error", "displayed"),
+    [
+        ('{"name": "Zoë O\'Hara"}', "ZOË O'HARA, Zo\\u00eb O'Hara, Zo%C3%AB+O%27Hara", f"{HIDDEN}, {HIDDEN}, {HIDDEN}"),
+        ('{"name": "Ann"}', "Annotation for Ann_1", f"Annotation for {HIDDEN}_1"),
+        ('{"name": {"first": ["Pat"], "pin": 19.90, "ok": true}}', "Pat 19.9 true", f"{HIDDEN} {HIDDEN} true"),
+        ('{"payload": "{\\"name\\": \\"Pat\\"}"}', "No Pat", f"No {HIDDEN}"),
+        ("<order><name>Pat &amp; Co</name></order>", "No Pat & Co", f"No {HIDDEN}"),
+        ('<order name="Pat"/>', "No Pat", f"No {HIDDEN}"),
+        ('{"name": "Pat", "name": "Sam", ', "Pat or Sam", f"{HIDDEN} or {HIDDEN}"),
+        ('{"name": "Zoë"}'.encode("utf-16"), "No Zoë", f"No {HIDDEN}"),
+        ('{"name": "Zoë"}'.encode("latin-1"), "No Zoë", f"No {HIDDEN}"),
+        ('{"pad": "' + "x" * 1_100_000 + '", "name": "Pat"}', "No Pat", f"No {HIDDEN}"),
+        (json.dumps([{"name": f"user{number}"} for number in range(3_000)]), "No user2999.", f"No {HIDDEN}."),
+        ("{}", '[400] during [POST]: [{"name":"Sam"}]', f'[400] during [POST]: [{{"name":"{HIDDEN}"}}]'),
+        ("{}", '{"name": "Sam Oth', f'{{"name": "{HIDDEN}'),
+        ("{}", '{"anything": 1}', HIDDEN),
+        *(("{}", error, error) for error in (FEIGN, '"x" is missing', "<null> is not allowed", "{id} is unknown")),
+        ('{"name": "Pat"}', base64.b64encode(b"No Pat").decode(), HIDDEN),
+        ('{"name": "Pat"}', b"\xac\xed\0\5No Pat", HIDDEN),
+    ],
+    ids=lambda value: ascii(value)[:30],
+)
+def test_an_error_keeps_everything_but_the_masked_values(body: str | bytes, error: str | bytes, displayed: str) -> None:
+    payload = Opened(body if isinstance(body, bytes) else body.encode(), ((ERROR, error),))
+    assert masking.shown(payload, ["name"]).headers[0].value == displayed
+
+
+def test_the_value_of_a_masked_header_is_hidden_in_errors_and_the_body() -> None:
+    payload = Opened(
+        b'{"by": "pat.example", "seen": {"pat.example": 1}}', (("x-user", b"pat.example"), (ERROR, "No pat.example"))
+    )
+    displayed = masking.shown(payload, ["x-user"])
+    assert (json.loads(displayed.body), displayed.headers[1].value) == ({"by": HIDDEN, "seen": HIDDEN}, f"No {HIDDEN}")

@@ -1,0 +1,88 @@
+"""An edit changes only what was edited, and numbers keep their digits."""
+
+import json
+from typing import Any
+
+import pytest
+from hypothesis import given
+from hypothesis import strategies as st
+
+from registry.dead_letters import exact_json, masking
+from registry.dead_letters.edits import edit_diff, validation
+from registry.dead_letters.masking import Mask
+from registry.dead_letters.payloads import Opened
+from registry.errors import Invalid
+from registry.services.text import Reading
+
+NUMBERS = ("12345678901234567.89", "19.90", "1.234567890123456789", "1E+2", "-0", "1e-400", "18446744073709551615")
+BODY = (
+    '\ufeff {"n" :[' + " ,".join(NUMBERS) + '],\r\n\t"url":"a\\/\\u00e9","card":4111111111111111.10,"status":"NEW"}\n'
+).encode()
+VALUES = st.recursive(
+    st.none() | st.booleans() | st.integers() | st.floats(allow_nan=False, allow_infinity=False) | st.text('a",: é\\'),
+    lambda inner: st.lists(inner, max_size=4) | st.dictionaries(st.text('ab":', max_size=2), inner, max_size=4),
+    max_leaves=12,
+)
+
+
+def edit(before: bytes, old: str, new: str, *masked: str) -> bytes:
+    displayed, reading = masking.shown(Opened(before), masked).body, Reading()
+    assert old in displayed
+    after = validation.body(reading, before, displayed.replace(old, new), Mask(masked), False)
+    reading.done()
+    return after
+
+
+@pytest.mark.parametrize("masked", [(), ("card",)])
+def test_editing_one_field_keeps_every_other_byte(masked: tuple[str, ...]) -> None:
+    assert edit(BODY, "NEW", "PAID", *masked) == BODY.replace(b"NEW", b"PAID")
+
+
+def test_numbers_are_displayed_and_revealed_as_they_were_written() -> None:
+    displayed = masking.shown(Opened(BODY), ["card"]).body
+    assert [line.strip(" ,") for line in displayed.splitlines()[2:9]] == list(NUMBERS)
+    assert masking.value_at(Opened(BODY), "body/card") == "4111111111111111.10"
+
+
+def test_the_comparison_shows_a_change_in_the_last_digit() -> None:
+    after = edit(BODY, "567.89", "567.88")
+    diff = edit_diff.between(Opened(BODY), Opened(after), ())
+    assert set(diff.after.splitlines()) - set(diff.before.splitlines()) == {"    12345678901234567.88,"}
+    hidden_diff = edit_diff.between(Opened(BODY), Opened(BODY.replace(b"11.10", b"11.11")), ["card"])
+    assert hidden_diff.hidden == ("body/card",)
+
+
+@pytest.mark.parametrize(
+    ("old", "new", "after"),
+    [
+        ('"a": 1.0,', "", b'{"b":[1.10,"\\/",3.30]}'),
+        ('"a": 1.0,', '"a": 1.0, "new": "é",', b'{"a":1.0,"new":"\\u00e9","b":[1.10,"\\/",3.30]}'),
+        ("1.10,", "", b'{"a":1.0,"b":["\\/",3.30]}'),
+        ("1.0,", "1.00,", b'{"a":1.00,"b":[1.10,"\\/",3.30]}'),
+    ],
+)
+def test_added_and_removed_fields_leave_their_neighbours_alone(old: str, new: str, after: bytes) -> None:
+    assert edit(b'{"a":1.0,"b":[1.10,"\\/",3.30]}', old, new) == after
+
+
+def test_a_new_event_only_gets_a_new_id() -> None:
+    event = b'{"specversion":"1.0","id":"1","data":{"price":19.90}}'
+    assert validation.named(Opened(event), "2").body == event.replace(b'"1"', b'"2"')
+
+
+@given(VALUES, VALUES, st.sampled_from([None, 0, 3]))
+def test_a_rewritten_body_has_the_new_value(old: Any, new: Any, indent: int | None) -> None:
+    original = json.dumps(old, indent=indent).encode()
+    assert exact_json.rewrite(original, exact_json.parse(original, max_bytes=100_000)) == original
+    assert json.dumps(json.loads(exact_json.rewrite(original, new))) == json.dumps(new)
+    assert exact_json.dump(new, indent=2) == json.dumps(new, indent=2, ensure_ascii=False)
+
+
+@pytest.mark.parametrize(
+    "label", [("amqp:content_encoding", "ISO-8859-1"), ("content-type", "text/plain; charset=cp1252")]
+)
+def test_utf8_is_not_written_under_another_label(label: tuple[str, str]) -> None:
+    reading = Reading()
+    validation.check_encoding(reading, b"cafe", Opened("café".encode(), (label,)))
+    with pytest.raises(Invalid, match="but edits are UTF-8"):
+        reading.done()

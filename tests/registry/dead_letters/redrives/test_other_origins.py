@@ -1,0 +1,130 @@
+"""Messages that failed elsewhere are never sent, and messages that were presumed resolved can be reopened."""
+
+import json
+from typing import Any
+
+import pytest
+from django.urls import reverse
+
+from registry.dead_letters import actions, bulk_actions, edits, payloads, refreshing, sources
+from registry.dead_letters.brokers import Found
+from registry.dead_letters.redrives import jobs, plan, returns
+from registry.dead_letters.redrives.selector import Selector
+from registry.errors import Conflict
+from registry.models import DeadLetter, DeadLetterSource, Person
+from tests import letters
+from tests.console.browsing import browse, text
+from tests.registry.dead_letters.redrives import redriving
+from tests.registry.dead_letters.redrives.redriving import Begin, Stream
+
+
+def collect(source: DeadLetterSource, *origins: str) -> list[DeadLetter]:
+    messages = [
+        Found(f"{number}-0", json.dumps(origin).encode(), (("topic_poisoned", origin),) if origin else ())
+        for number, origin in enumerate(origins)
+    ]
+    return letters.taken(source, *messages)
+
+
+def list_bodies(stream: Stream) -> list[str]:
+    return [json.loads(message["body"]) for message in stream.messages()]
+
+
+def test_the_plan_counts_other_origins_and_the_redrive_skips_them(
+    source: DeadLetterSource, stream: Stream, begun: Begin, oncall: Person
+) -> None:
+    collect(source, stream.name, "payments", "payments", "shipping", f"{stream.name}-retry-0", "")
+    page = text(browse(oncall).get(reverse("redrive-new", args=[source.pk])))
+    for sentence in ("Redrive 3 messages", "Skipped 3", "Failed in payments", "The origin of 1 can't be compared"):
+        assert sentence in page
+    job = redriving.driven(begun())
+    assert job.plan["other_origins"] == [{"origin": "payments", "letters": 2}, {"origin": "shipping", "letters": 1}]
+    assert list_bodies(stream) == [stream.name, f"{stream.name}-retry-0", ""]
+    assert redriving.states(source)[1:4] == ["open"] * 3
+    assert (
+        job.items.filter(state="skipped")[0].note == f"It failed in payments, but this source sends to {stream.name}."
+    )
+
+
+def test_no_reason_sends_a_message_from_elsewhere(source: DeadLetterSource, begun: Begin) -> None:
+    collect(source, "payments")
+    with pytest.raises(Conflict, match="All of these messages failed elsewhere"):
+        begun(override_reason="I am sure")
+
+
+@pytest.mark.parametrize("is_edited", [False, True])
+def test_the_origin_is_checked_again_right_before_sending(
+    source: DeadLetterSource, stream: Stream, begun: Begin, oncall: Person, zoe: Person, is_edited: bool
+) -> None:
+    """An earlier version queued such messages, without looking at their origin."""
+    foreign = letters.letter(source, body=b'"payment"', headers=[("topic_poisoned", "payments")])
+    letters.letter(source, body=b'"order"')
+    if is_edited:
+        edits.edit(foreign, body='"edited"', headers=[("topic_poisoned", "payments")], reason="Fixed", by=oncall)
+    job = jobs.resume(jobs.pause(begun(), by=oncall), by=oncall)
+    if redriving.driven(job).state == "awaiting_approval":
+        redriving.driven(jobs.approve(job, by=zoe))
+    assert (list_bodies(stream), redriving.states(source)) == (["order"], ["open", "presumed_resolved"])
+
+
+def test_the_origin_is_read_from_an_entry_without_a_body_field(source: DeadLetterSource) -> None:
+    DeadLetterSource.objects.update(place_kind="*")
+    [letter] = letters.taken(source, Found("1-0", b'{"order": "1", "topic_poisoned": "payments"}'))
+    assert letter.origin_conflict == "payments"
+
+
+def test_the_owner_can_accept_another_origin_for_stored_messages(
+    source: DeadLetterSource, stream: Stream, begun: Begin, paul: Person
+) -> None:
+    collect(source, "slow-lane", "payments")
+    settings: dict[str, Any] = {"masked": [], "searchable": [], "retention_days": 30, "max_redrives": 3}
+    sources.change(
+        source, **settings, unknown_policy="", returns_within_seconds=60, origin_aliases=["slow-lane"], by=paul
+    )
+    redriving.driven(begun())
+    assert list_bodies(stream) == ["slow-lane"]
+
+
+def test_messages_of_an_earlier_version_are_checked_before_they_are_planned(
+    source: DeadLetterSource, stream: Stream, oncall: Person, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(refreshing, "BATCH", 1)
+    collect(source, stream.name, *["payments"] * 6)
+    DeadLetter.objects.update(is_stale=True, origin_conflict=None)
+    first_plan = plan.make_plan(source, Selector(), by=oncall)
+    assert first_plan.refusals == ("3 of these messages are still being checked. Try again in a minute.",)
+    assert refreshing.refresh_all() == 3
+    second_plan = plan.make_plan(source, Selector(), by=oncall)
+    assert (second_plan.refusals, second_plan.sending, second_plan.from_elsewhere) == ((), 1, 6)
+
+
+@pytest.fixture
+def presumed(source: DeadLetterSource, begun: Begin) -> DeadLetter:
+    collect(source, "")
+    redriving.driven(begun())
+    return source.letters.get(state="presumed_resolved")
+
+
+def test_a_presumably_resolved_message_is_reopened_and_sent_again(
+    presumed: DeadLetter, stream: Stream, begun: Begin, oncall: Person
+) -> None:
+    client, url = browse(oncall), reverse("letter", args=[presumed.pk])
+    assert 'value="reopen"' in client.get(url).text
+    assert "Reopened" in text(client.post(url, {"act": "reopen", "why": "Its consumer was down"}, follow=True))
+    assert redriving.driven(begun()).state == "finished"
+    assert [message["x-registry-no"] for message in stream.messages()] == ["1", "2"]
+
+
+def test_a_late_report_resolves_a_reopened_message(presumed: DeadLetter, oncall: Person) -> None:
+    source = presumed.source
+    actions.reopen(source, [presumed.pk], why="Its consumer was down", by=oncall)
+    assert returns.resolve(source.integration, [presumed.redrive_attempts.get().pk]) == 1
+    assert redriving.states(source) == ["resolved"]
+
+
+def test_a_message_without_content_is_not_reopened(presumed: DeadLetter, oncall: Person) -> None:
+    source = presumed.source
+    payloads.forget([presumed.pk])
+    assert bulk_actions.look(source, source.letters.all(), "reopen", by=oncall).count == 0
+    with pytest.raises(Conflict, match="The content was deleted"):
+        actions.reopen(source, [presumed.pk], why="Its consumer was down", by=oncall)
