@@ -53,7 +53,11 @@ class InstanceReports(APIView):
             integrations={slug: _reported(each) for slug, each in told.integrations.items()},
         )
         return said(
-            shapes.ReportTaken(report_every_seconds=REPORT_EVERY_SECONDS, latency_buckets_ms=[*LATENCY_BUCKETS_MS])
+            shapes.ReportTaken(
+                report_every_seconds=REPORT_EVERY_SECONDS,
+                latency_buckets_ms=[*LATENCY_BUCKETS_MS],
+                accepts_attempts=True,
+            )
         )
 
 

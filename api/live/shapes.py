@@ -279,9 +279,15 @@ class CounterReport(Shape):
     """Totals since the instance started."""
 
     calls: Total = 0
-    """Calls made by the service."""
+    """Calls that have ended, without rejected ones. A call counts once, with all its retries and redirects."""
     failures: Total = 0
     """Calls that failed after all retries."""
+    attempts: Total = 0
+    """Attempts, including retries. Without it, each call counts as one attempt. Registries that don't return
+    `accepts_attempts` refuse it.
+    """
+    failed_attempts: Total = 0
+    """Attempts that failed, even if a retry succeeded. Send it together with `attempts`."""
     retries: Total = 0
     """Retries."""
     rejected: Total = 0
@@ -289,7 +295,7 @@ class CounterReport(Shape):
     timeouts: Total = 0
     """Attempts that timed out."""
     latency: LatencyReport | None = None
-    """The duration of calls. Registries that don't return `latency_buckets_ms` refuse it."""
+    """The duration of calls, without rejected ones. Registries that don't return `latency_buckets_ms` refuse it."""
 
 
 class IntegrationReport(Shape):
@@ -329,6 +335,8 @@ class ReportTaken(Shape):
     """When the next report is expected."""
     latency_buckets_ms: list[int]
     """The upper limits of the buckets in which `latency` is reported."""
+    accepts_attempts: bool
+    """Whether reports may contain `attempts` and `failed_attempts`."""
 
 
 class Release(Shape):

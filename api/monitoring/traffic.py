@@ -11,8 +11,10 @@ from prometheus_client.registry import Collector
 
 LABELS = ("integration", "environment", "contract")
 COUNTERS = {
-    "calls": ("requests", "Calls that services made."),
-    "failures": ("failures", "Calls that failed."),
+    "calls": ("requests", "Calls that services made, each counted once."),
+    "failures": ("failures", "Calls that failed after all retries."),
+    "attempts": ("attempts", "Attempts, including retries."),
+    "failed_attempts": ("failed_attempts", "Attempts that failed, even if a retry succeeded."),
     "retries": ("retries", "Retries."),
     "rejected": ("rejected", "Calls stopped by a circuit breaker or a limit."),
     "timeouts": ("timeouts", "Attempts that timed out."),

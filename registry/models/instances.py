@@ -18,6 +18,8 @@ KEPT_SILENT = timedelta(hours=24)
 """How long instances that stopped reporting remain visible."""
 TRAFFIC_KEPT = timedelta(hours=2)
 COUNTED = ("calls", "failures", "retries", "rejected", "timeouts")
+ATTEMPT_COUNTERS = {"attempts": "calls", "failed_attempts": "failures"}
+"""The counters of attempts, each with the counter of calls that stands in for it if a report has none."""
 
 LATENCY_BUCKETS_MS = (5, 10, 25, 50, 100, 250, 500, 1_000, 2_500, 5_000, 10_000, 30_000)
 """The upper limits of the buckets in which SDKs count the duration of calls."""
@@ -126,6 +128,8 @@ class TrafficTotal(models.Model):
     retries = models.PositiveBigIntegerField(default=0)
     rejected = models.PositiveBigIntegerField(default=0)
     timeouts = models.PositiveBigIntegerField(default=0)
+    attempts = models.PositiveBigIntegerField(default=0, db_default=0)
+    failed_attempts = models.PositiveBigIntegerField(default=0, db_default=0)
     latency = ArrayField(models.BigIntegerField(), default=list)
     """The number of calls in each bucket of LATENCY_BUCKETS_MS, the number of slower calls, and the sum in
     milliseconds. Empty if no instance reports it.

@@ -1,7 +1,7 @@
 """Reports of running instances about the settings they use. Reports are validated, and deleted after a while."""
 
 from collections.abc import Iterator, Mapping
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from datetime import UTC, datetime, timedelta
 from typing import Any, Literal
 
@@ -20,9 +20,9 @@ from registry.models import (
     System,
     TrafficMinute,
 )
-from registry.models.instances import COUNTED, REPORT_EVERY_SECONDS, TRAFFIC_KEPT
+from registry.models.instances import ATTEMPT_COUNTERS, COUNTED, REPORT_EVERY_SECONDS, TRAFFIC_KEPT
 from registry.services.live import totals
-from registry.services.live.totals import Growth
+from registry.services.live.totals import TOTALS, Growth
 from registry.services.text import Reading
 
 BreakerState = Literal["closed", "open", "half_open", "forced_open", "forced_closed"]
@@ -67,6 +67,9 @@ class Counters:
     """The number of calls in each bucket of LATENCY_BUCKETS_MS, the number of slower calls, and the sum in
     milliseconds. Empty if the SDK doesn't report it.
     """
+    attempts: int = 0
+    failed_attempts: int = 0
+    """Both are 0 if the SDK doesn't report them."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -111,11 +114,16 @@ def report(
     reading.done()
     held, started_before = _held(system, environment, instance, sdk, started_at, now, follows_rollouts=follows_rollouts)
     before = {each.integration_id: each for each in held.reports.filter(integration__in=known.values())}
+    is_same_process = started_before == started_at
+    integrations = {
+        slug: _complete_report(reported, before.get(known[slug]) if is_same_process else None)
+        for slug, reported in integrations.items()
+    }
     _keep(held, known, integrations, refusals, now)
     grown: dict[tuple[int, str], Growth] = {}
     for slug, each in sorted(integrations.items()):
         earlier = before.get(known[slug])
-        base = earlier.counters if earlier and started_before == started_at else None
+        base = earlier.counters if earlier and is_same_process else None
         by_contract = dict(_grown(base, each.counters, is_fresh=started_at > now - FRESH))
         grown |= {(known[slug], contract): growth for contract, growth in by_contract.items()}
         if slug in rollouts and earlier and earlier.release_number == each.release:
@@ -225,6 +233,29 @@ def _require_room(system: System, environment: Environment) -> None:
         reading.done()
 
 
+def _complete_report(reported: Reported, previous: InstanceReport | None) -> Reported:
+    previous_counters = previous.counters if previous else {}
+    counters = {
+        contract: _complete_counters(contract_counters, previous_counters.get(contract, {}))
+        for contract, contract_counters in reported.counters.items()
+    }
+    return replace(reported, counters=counters)
+
+
+def _complete_counters(counters: Counters, previous: Mapping[str, Any]) -> Counters:
+    """Fill in the optional counters.
+
+    SDKs leave them out of their first report and of the one after an error. If the previous totals were forgotten
+    then, the next report would add them again.
+    """
+    return replace(
+        counters,
+        attempts=max(counters.attempts, counters.calls, previous.get("attempts", 0)),
+        failed_attempts=max(counters.failed_attempts, counters.failures, previous.get("failed_attempts", 0)),
+        latency=counters.latency or tuple(previous.get("latency", ())),
+    )
+
+
 def _keep(
     held: Instance, known: dict[str, int], integrations: Mapping[str, Reported], refusals: dict[str, str], now: datetime
 ) -> None:
@@ -255,7 +286,7 @@ def _utc(moment: datetime) -> str:
 
 
 def _kept(counters: Counters) -> dict[str, Any]:
-    kept: dict[str, Any] = {key: getattr(counters, key) for key in COUNTED}
+    kept: dict[str, Any] = {key: getattr(counters, key) for key in TOTALS}
     return kept | ({"latency": counters.latency} if counters.latency else {})
 
 
@@ -266,18 +297,24 @@ def _grown(
     report.
     """
     for contract, counters in now.items():
-        counts = [getattr(counters, key) for key in COUNTED]
+        counts = [getattr(counters, key) for key in TOTALS]
         latency = list(counters.latency)
         if before is not None and contract in before:
-            was = [before[contract].get(key, 0) for key in COUNTED]
+            was = [_read_total(before[contract], key) for key in TOTALS]
             took = before[contract].get("latency") or ([0] * len(latency) if is_fresh else latency)
         elif is_fresh or before is not None:
-            was, took = [0] * len(COUNTED), [0] * len(latency)
+            was, took = [0] * len(TOTALS), [0] * len(latency)
         else:
             continue
         growth = Growth(_more(counts, was), _more(latency, took) if latency else [])
         if any(growth.counts) or any(growth.latency):
             yield contract, growth
+
+
+def _read_total(stored: Mapping[str, Any], key: str) -> int:
+    """Return a total of a stored report. One from before an upgrade has no attempts."""
+    fallback = ATTEMPT_COUNTERS.get(key, key)
+    return int(stored.get(key, stored.get(fallback, 0)))
 
 
 def _more(now: list[int], before: list[int]) -> list[int]:

@@ -9,6 +9,9 @@ from typing import Any
 from django.db import connection
 
 from registry.models import Environment
+from registry.models.instances import ATTEMPT_COUNTERS, COUNTED
+
+TOTALS = (*COUNTED, *ATTEMPT_COUNTERS)
 
 
 @dataclass(frozen=True, slots=True)
@@ -16,7 +19,7 @@ class Growth:
     """What a report adds to the totals of a contract."""
 
     counts: list[int]
-    """In the order of COUNTED."""
+    """In the order of TOTALS."""
     latency: list[int]
     """Like `Counters.latency`. Empty if unknown."""
 
@@ -38,10 +41,12 @@ _ADD_TO_MINUTE = """
 # time series.
 _ADD_TO_TOTAL = """
     INSERT INTO registry_traffictotal
-        (integration_id, environment_id, contract, calls, failures, retries, rejected, timeouts, latency)
-    SELECT integration, %(environment)s, contract, c, f, r, x, t, l
+        (integration_id, environment_id, contract, calls, failures, retries, rejected, timeouts,
+        attempts, failed_attempts, latency)
+    SELECT integration, %(environment)s, contract, c, f, r, x, t, a, e, l
     FROM jsonb_to_recordset(%(rows)s::jsonb)
-        AS grown (integration bigint, contract text, c bigint, f bigint, r bigint, x bigint, t bigint, l bigint[])
+        AS grown (integration bigint, contract text, c bigint, f bigint, r bigint, x bigint, t bigint,
+            a bigint, e bigint, l bigint[])
     WHERE EXISTS (
         SELECT FROM registry_indexedcontract designed
         JOIN registry_release release ON release.revision_id = designed.revision_id
@@ -54,6 +59,8 @@ _ADD_TO_TOTAL = """
         retries = registry_traffictotal.retries + EXCLUDED.retries,
         rejected = registry_traffictotal.rejected + EXCLUDED.rejected,
         timeouts = registry_traffictotal.timeouts + EXCLUDED.timeouts,
+        attempts = registry_traffictotal.attempts + EXCLUDED.attempts,
+        failed_attempts = registry_traffictotal.failed_attempts + EXCLUDED.failed_attempts,
         latency = ARRAY(
             SELECT coalesce(was, 0) + coalesce(more, 0)
             FROM unnest(registry_traffictotal.latency, EXCLUDED.latency) WITH ORDINALITY AS each (was, more, place)
@@ -70,7 +77,7 @@ def add(environment: Environment, grown: Mapping[tuple[int, str], Growth], now: 
         {
             "integration": key[0],
             "contract": key[1],
-            **dict(zip("cfrxt", growth.counts, strict=True)),
+            **dict(zip("cfrxtae", growth.counts, strict=True)),
             "l": growth.latency,
         }
         for key, growth in sorted(grown.items(), key=lambda each: each[0])

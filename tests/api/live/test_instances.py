@@ -48,7 +48,7 @@ def test_a_report_is_taken_and_says_when_the_next_is_expected(approved: Integrat
     answer = service.post(ADDRESS, body(integrations={SLUG: told}), content_type="application/json")
     assert (answer.status_code, answer.json()) == (
         200,
-        {"report_every_seconds": 30, "latency_buckets_ms": [*LATENCY_BUCKETS_MS]},
+        {"report_every_seconds": 30, "latency_buckets_ms": [*LATENCY_BUCKETS_MS], "accepts_attempts": True},
     )
     kept = InstanceReport.objects.select_related("instance__system", "environment").get()
     assert (kept.instance.system.slug, kept.environment.slug) == ("order-service", "production")

@@ -35,13 +35,15 @@ def report(catalog: Catalog, state: BreakerState, instance: str = "one", **count
 
 
 def test_calls_breakers_and_durations_are_told(approved: Integration, catalog: Catalog, client: Client) -> None:
-    report(catalog, "open", calls=5, failures=4, retries=3, rejected=2, timeouts=1)
+    report(catalog, "open", calls=5, failures=4, retries=3, rejected=2, timeouts=1, attempts=8, failed_attempts=7)
     report(catalog, "half_open", "two")
     told = {name: value for name, value in numbers(client).items() if name.startswith("registry_integration_")}
     buckets = {name: told.pop(name) for name in [*told] if "_bucket" in name}
     assert told == {
         f"registry_integration_requests_total{{{PLACE}}}": 5,
         f"registry_integration_failures_total{{{PLACE}}}": 4,
+        f"registry_integration_attempts_total{{{PLACE}}}": 8,
+        f"registry_integration_failed_attempts_total{{{PLACE}}}": 7,
         f"registry_integration_retries_total{{{PLACE}}}": 3,
         f"registry_integration_rejected_total{{{PLACE}}}": 2,
         f"registry_integration_timeouts_total{{{PLACE}}}": 1,

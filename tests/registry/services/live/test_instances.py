@@ -158,3 +158,34 @@ def test_durations_from_before_they_were_known_are_not_counted_at_once(report: A
         told = {SLUG: Reported(release=1, counters=counters)}
         report(at=at, integrations=told, started_at=NOW - timedelta(days=1))
     assert not TrafficTotal.objects.exists()
+
+
+def report_counters(report: Any, *reports: Counters) -> TrafficTotal:
+    for counters in reports:
+        report(integrations={SLUG: Reported(release=1, counters={"payments-api": counters})})
+    return TrafficTotal.objects.get()
+
+
+def test_without_reported_attempts_each_call_is_one_attempt(report: Any) -> None:
+    total = report_counters(report, Counters(calls=11, failures=1, retries=1))
+    assert (total.calls, total.failures, total.attempts, total.failed_attempts) == (11, 1, 11, 1)
+
+
+def test_a_report_without_the_optional_counters_does_not_make_them_count_twice(report: Any) -> None:
+    slower = [0] * len(LATENCY_BUCKETS_MS)
+    total = report_counters(
+        report,
+        Counters(calls=2),
+        Counters(calls=10, attempts=15, failed_attempts=5, latency=(10, *slower, 30)),
+        Counters(calls=11),
+        Counters(calls=12, attempts=18, failed_attempts=6, latency=(12, *slower, 36)),
+    )
+    assert (total.calls, total.failures, total.attempts, total.failed_attempts) == (12, 0, 18, 6)
+    assert total.latency == [12, *slower, 36]
+
+
+def test_calls_from_before_attempts_were_stored_are_not_added_as_attempts(report: Any) -> None:
+    report()
+    InstanceReport.objects.update(counters={"payments-api": {"calls": 900, "failures": 30}})
+    total = report_counters(report, Counters(calls=905, failures=31))
+    assert (total.calls, total.attempts, total.failed_attempts) == (5, 5, 1)
