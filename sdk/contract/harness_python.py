@@ -6,6 +6,7 @@ import logging
 import sqlite3
 import sys
 import time
+import warnings
 from datetime import timedelta
 from pathlib import Path
 from typing import Any
@@ -38,6 +39,7 @@ CAN = [
     "problems",
     "resolved",
     "rollouts",
+    "redirects",
 ]
 
 
@@ -73,7 +75,7 @@ class Harness:
                 clock=(lambda: self.skipped_s) if asked.get("clock") else time.monotonic,
                 **tls,
             )
-        except ValueError as problem:
+        except (ValueError, RuntimeWarning) as problem:
             return {"invalid": str(problem)}
         self.integration = self.registry.integration(asked["integration"], wait_s=asked.get("wait_s", 2.0))
         self.changes = []
@@ -82,7 +84,10 @@ class Harness:
         tokens = iter(asked.get("credentials", ()))
         credentials = BearerToken(lambda: next(tokens)) if "credentials" in asked else None
         make = self.integration.async_http if self.face == "async" else self.integration.http
-        self.client = make("payments-api", credentials=credentials, proxy=asked.get("provider_proxy"), **tls)
+        options: dict[str, Any] = {"proxy": asked.get("provider_proxy"), **tls}
+        if "redirects" in asked:
+            options["follow_redirects"] = asked["redirects"] == "follow"
+        self.client = make("payments-api", credentials=credentials, **options)
         return {}
 
     def skip(self, asked: dict[str, Any]) -> dict[str, Any]:
@@ -106,8 +111,10 @@ class Harness:
                 response = self.sent(asked)
         except CircuitOpen:
             return {"error": "circuit_open"}
-        except LimitReached:
+        except (LimitReached, TimeoutError):
             return {"error": "limit_reached"}
+        except httpx.TooManyRedirects:
+            return {"error": "redirect"}
         except httpx.TimeoutException:
             return {"error": "timeout"}
         except httpx.TransportError:
@@ -140,13 +147,18 @@ class Harness:
         if "window_s" in asked:
             forget(self.database, timedelta(seconds=asked["window_s"]))
         try:
-            return {"result": process_once(self.database, asked["event_id"], asked["group"], effect)}
+            return {
+                "result": process_once(
+                    self.database, asked["event_id"], asked["group"], effect, source=asked.get("source")
+                )
+            }
         except RuntimeError:
             return {"result": "failed"}
 
 
 def main() -> None:
     logging.disable()
+    warnings.simplefilter("error", RuntimeWarning)  # the SDK only warns of an unusable address or token
     harness = Harness()
     print(json.dumps({"sdk": f"Python {__version__}", "can": CAN}), flush=True)
     for line in sys.stdin:

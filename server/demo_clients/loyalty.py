@@ -92,7 +92,9 @@ class Loyalty:
         topic, group = self.about["topic"], self.about["group"]
         try:
             event = self.read(entry)
-            done = process_once(self.points, event["id"], group, lambda cursor: book(cursor, event["data"]))
+            done = process_once(
+                self.points, event["id"], group, lambda cursor: book(cursor, event["data"]), source=event.get("source")
+            )
             self.behaviour.count("booked" if done == "done" else "known already")
             self.streams.xack(topic, group, position)
             self.integration.resolved(entry.get(b"x-registry-attempt"))

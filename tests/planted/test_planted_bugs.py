@@ -96,17 +96,17 @@ BUGS = {
     "the template's consumer: look, act, and then remember": Bug(
         f"{SDK}/events.py",
         """\
-        cursor.execute(insert, values)
-        done = _known(cursor.rowcount)
-        if done == "done":
+        for statement in claim.list_statements(cursor):
+            cursor.execute(*statement)
+        if claim.is_new:
             effect(cursor)
 """,
         """\
-        cursor.execute(f"SELECT 1 FROM {table} WHERE event_id = %s AND consumer_group = %s", (event_id, group))
-        done = "duplicate" if cursor.fetchone() else "done"
-        if done == "done":
+        cursor.execute(*claim.build_lookup())
+        claim.is_new = cursor.fetchone() is None
+        if claim.is_new:
             effect(cursor)
-            cursor.execute(insert, values)
+            cursor.execute(*next(claim.list_statements(cursor)))
 """,
         ("tests/sdk/test_events_at_once.py::test_of_many_workers_at_once_one_does_the_work",),
     ),

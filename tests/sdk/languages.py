@@ -3,10 +3,11 @@
 import os
 import re
 import subprocess
+from dataclasses import replace
 from pathlib import Path
 
 from sdk_contract.__main__ import run
-from sdk_contract.cases import Case
+from sdk_contract.cases import CASES, Case
 
 from server.places import PROJECT
 from tests.programs import installed
@@ -25,6 +26,20 @@ def problems(harness: list[str], cases: list[Case]) -> list[tuple[str, str]]:
     """Return the cases that fail or are skipped."""
     results = run(harness, cases, {}, jobs=6)
     return [(each.case.name, each.problem or each.skipped) for each in results if each.problem or each.skipped]
+
+
+def select_cases(patterns: dict[str, str]) -> list[Case]:
+    """Return, for each way of calling, the cases whose names match its pattern."""
+    cases: list[Case] = []
+    for face, pattern in patterns.items():
+        cases += [_bind_face(face, case) for case in CASES if re.search(pattern, case.name)]
+    return cases
+
+
+def _bind_face(face: str, case: Case) -> Case:
+    return replace(
+        case, name=f"{face}: {case.name}", run=lambda bench: case.run(replace(bench, options={"face": face}))
+    )
 
 
 def examples(sdk: str, language: str) -> list[str]:

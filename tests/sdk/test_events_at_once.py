@@ -7,6 +7,7 @@ import time
 from collections import Counter
 from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
+from itertools import chain, product
 
 import psycopg
 import pytest
@@ -46,6 +47,27 @@ def test_of_many_workers_at_once_one_does_the_work(tables: psycopg.Connection) -
         said = Counter(each for done in pool.map(work, range(WORKERS)) for each in done)
     assert said == {"done": EVENTS, "duplicate": EVENTS * (WORKERS - 1)}
     assert tables.execute("SELECT count(*) FROM race_payments").fetchone() == (EVENTS,)
+
+
+def test_workers_with_the_same_id_process_it_once_for_each_source(tables: psycopg.Connection) -> None:
+    together = threading.Barrier(WORKERS, timeout=20)
+
+    def work(number: int) -> list[tuple[int, str]]:
+        source = f"/shop/{number % 2}"
+        processed = []
+        with psycopg.connect(owner_url()) as connection:
+            for event in range(EVENTS):
+                together.wait()
+                outcome = process_once(
+                    connection, f"e-{event}", "payers", lambda _: None, source=source, table="race_processed_events"
+                )
+                if outcome == "done":
+                    processed.append((event, source))
+        return processed
+
+    with ThreadPoolExecutor(WORKERS) as pool:
+        processed = sorted(chain.from_iterable(pool.map(work, range(WORKERS))))
+    assert processed == list(product(range(EVENTS), ("/shop/0", "/shop/1")))
 
 
 def test_when_the_one_who_began_fails_another_does_the_work(tables: psycopg.Connection) -> None:

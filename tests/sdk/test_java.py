@@ -1,23 +1,21 @@
 """The SDK for Java passes the contract suite, and works as its page says. Building it runs its own tests."""
 
-import re
-from dataclasses import replace
 from pathlib import Path
 from urllib.parse import urlencode
 
 import pytest
 from django.db import connection
-from sdk_contract.cases import CASES, Case
-from sdk_contract.provider import Provider
+from sdk_contract.cases import CASES, Bench, Case
+from sdk_contract.provider import Provider, Reply
 from sdk_contract.registry import TOKEN, Registry
 
 from server.demo_clients.runtimes import SMALL_JVM, java_classpath
-from tests.sdk.languages import examples, output, problems, require_java
+from tests.sdk.languages import examples, output, problems, require_java, select_cases
 
 pytestmark = pytest.mark.long
 OTHER_FACES = {
-    "async": "as often|cut short is|dripping|failed trial|limit that waits|credentials|no connection",
-    "spring": "key of the caller|new endpoint|full limit|total time bounds",
+    "async": "as often|cut short is|dripping|failed trial|limit that waits|credentials|no connection|redirect",
+    "spring": "key of the caller|new endpoint|full limit|total time bounds|redirect",
 }
 """All ways of calling share their decisions, so only the cases about sending and waiting are repeated."""
 APPLICATION = """
@@ -62,19 +60,33 @@ def jdbc_url() -> str:
     return f"jdbc:postgresql://{host}:{database.port}/{database.dbname}?{urlencode(options)}"
 
 
-def through(face: str, case: Case) -> Case:
-    return replace(
-        case, name=f"{face}: {case.name}", run=lambda bench: case.run(replace(bench, options={"face": face}))
-    )
+def check_redirects_of_rest_client(bench: Bench) -> None:
+    """Spring takes a returned redirect for a success, so its client follows or throws."""
+    bench.publish(1)
+    bench.start(face="spring", wait_s=20)
+    outcomes = []
+    for status, location in ((307, "/moved"), (308, "?page=2"), (303, "result"), (301, "/moved"), (307, "mailto:x")):
+        bench.provider.forget()
+        bench.provider.will(Reply(status, {"Location": location}), 201)
+        answer = bench.call("POST", "/v1/payments")
+        last_request = bench.provider.seen[-1]
+        outcomes.append((answer.get("status") or answer["error"], last_request.method, last_request.path))
+    assert outcomes == [
+        (201, "POST", "/moved"),
+        (201, "POST", "/v1/payments?page=2"),
+        (201, "GET", "/v1/result"),
+        ("redirect", "POST", "/v1/payments"),
+        ("redirect", "POST", "/v1/payments"),
+    ], outcomes
 
 
 def test_it_passes_every_case(java: list[str], db: None, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setenv("TZ", "Asia/Tokyo")  # dates in headers must not be read as local time
     monkeypatch.setenv("CONTRACT_JDBC_URL", jdbc_url())
     # Cases that don't depend on the speed of a new JVM come first.
     cases = sorted(CASES, key=lambda each: each.about not in ("events", "rollouts"))
-    cases += [
-        through(face, each) for face, names in OTHER_FACES.items() for each in CASES if re.search(names, each.name)
-    ]
+    cases += select_cases(OTHER_FACES)
+    cases.append(Case("redirects of RestClient", "calls", check_redirects_of_rest_client, frozenset()))
     assert problems([*java, "integrationregistry.Harness"], cases) == []
 
 

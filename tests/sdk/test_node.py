@@ -9,10 +9,14 @@ from sdk_contract.registry import TOKEN, Registry
 
 from server.places import PROJECT
 from tests.database import owner_url
-from tests.sdk.languages import examples, output, problems, require_node
+from tests.sdk.languages import examples, output, problems, require_node, select_cases
 
 pytestmark = pytest.mark.long
 SDK = PROJECT / "sdk" / "node"
+OTHER_FACES = {
+    "node-fetch": "redirect|origin|cut|dripping|no connection|first byte",
+    "undici": "another origin|cut|no connection",
+}
 QUIETLY = ["--no-audit", "--no-fund", "--ignore-scripts"]
 
 
@@ -26,7 +30,9 @@ def _tools() -> None:
 
 def test_it_passes_every_case(db: None, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("CONTRACT_DATABASE_URL", owner_url())
-    assert problems(["node", str(SDK / "test" / "harness.js")], CASES) == []
+    monkeypatch.setenv("TZ", "Asia/Tokyo")  # dates in headers must not be read as local time
+    cases = [*CASES, *select_cases(OTHER_FACES)]
+    assert problems(["node", str(SDK / "test" / "harness.js")], cases) == []
 
 
 def test_its_types_and_its_own_tests_pass() -> None:

@@ -61,6 +61,11 @@ class Bench:
         reports = self.registry.reports
         return dict(reports[-1]["integrations"].get(INTEGRATION, {})) if reports else {}
 
+    def stop_and_read_counters(self) -> dict[str, Any]:
+        """Stop the SDK, and return the contract's counters in its last report."""
+        self.harness.ask("stop")
+        return dict(self.reported()["counters"]["payments-api"])
+
     def change(self, number: int, **changes: Any) -> None:
         """Publish a release, and wait until the SDK uses it."""
         self.publish(number, **changes)

@@ -132,7 +132,8 @@ class Registry(Serving):
         self.features = ""
         """The header X-Settings-Features of the last report."""
         self.report_answer: dict[str, Any] = {"report_every_seconds": 30}
-        """Add `latency_buckets_ms` to receive the duration of calls, which SDKs may report."""
+        """Add `latency_buckets_ms` to receive the duration of calls, and `accepts_attempts` for the attempts."""
+        self.report_after_s = 0.0
         self.resolved: list[dict[str, Any]] = []
         self.resolved_status = 200
         self.asked: list[tuple[float, str, int]] = []
@@ -144,6 +145,7 @@ class Registry(Serving):
         self._said = threading.Condition()
         self._events: list[tuple[int, str]] = []
         self._generation = 0
+        self._stopped = threading.Event()
 
     def release(
         self,
@@ -198,6 +200,7 @@ class Registry(Serving):
     def stop(self) -> None:
         self.cut_streams()
         super().stop()
+        self._stopped.set()
 
     def answer(self, request: Handler) -> None:
         body = request.read_body()
@@ -212,6 +215,7 @@ class Registry(Serving):
         elif path == "/api/v1/instances" and request.command == "POST":
             self.features = request.headers.get("X-Settings-Features", "")
             self.reports.append(json.loads(body))
+            self._stopped.wait(self.report_after_s)
             request.send(200, json.dumps(self.report_answer).encode(), {"Content-Type": "application/json"})
         elif path == "/api/v1/dead-letters/resolved" and request.command == "POST":
             self.resolved.append(json.loads(body))

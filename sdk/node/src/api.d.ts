@@ -36,7 +36,7 @@ export class Registry {
   readonly instance: string;
   /** Resolves as soon as the integration has settings, or after `waitMs` (2,000) without them. */
   integration(name: string, options?: { waitMs?: number }): Promise<Integration>;
-  /** Stops following the settings, so that the process can exit. Clients keep the current ones. */
+  /** Sends a last report within two seconds, and lets the process exit. Clients keep the current settings. */
   close(): Promise<void>;
 }
 
@@ -71,17 +71,21 @@ export interface Integration {
 
 export type Listener = (previous: Settings | undefined, current: Settings) => unknown;
 export type BreakerState = "closed" | "open" | "half_open" | "forced_open" | "forced_closed";
-export type Counters = Record<"calls" | "failures" | "retries" | "rejected" | "timeouts", number>;
+/** Totals since the process started. `calls` and `failures` count each call once, with the outcome that it had. */
+export type Counters = Record<
+  "calls" | "failures" | "attempts" | "failedAttempts" | "retries" | "rejected" | "timeouts",
+  number
+>;
 
 export interface HttpOptions {
   /** Replaces the endpoint in the settings. */
   baseUrl?: string;
-  /** Returns a bearer token for the provider. Called at first, and again when the provider refuses the token. */
+  /** Returns a bearer token for the endpoint's origin. Called at first, and again when the token is refused. */
   credentials?: () => string | Promise<string>;
   /** An undici dispatcher, for a proxy, a private CA or a client certificate. */
   dispatcher?: object;
-  /** The function to wrap. Defaults to the global fetch. */
-  fetch?: typeof fetch;
+  /** The function to wrap, such as that of node-fetch or undici. Defaults to the global fetch. */
+  fetch?: (url: string, init: any) => Promise<{ status: number }>;
 }
 
 export interface CallOptions extends RequestInit {
@@ -194,8 +198,16 @@ export class ProcessedEvents<Client extends PoolClient = PoolClient> {
   constructor(pool: { connect(): Promise<Client> }, options?: { table?: string });
   /** The statement that creates the table. */
   readonly schema: string;
-  /** Runs the effect and stores the event's ID in one transaction. Acknowledge the message after either result. */
-  processOnce(eventId: string, group: string, effect: (client: Client) => unknown): Promise<"done" | "duplicate">;
+  /**
+   * Runs the effect and stores the event's ID in one transaction. Acknowledge the message after either result.
+   * `source` is the event's CloudEvents source: the same ID from another source is another event.
+   */
+  processOnce(
+    eventId: string,
+    group: string,
+    effect: (client: Client) => unknown,
+    options?: { source?: string },
+  ): Promise<"done" | "duplicate">;
   /** Deletes IDs that are older than the window, and returns their number. */
   forget(windowMs: number): Promise<number>;
 }

@@ -2,13 +2,21 @@
 /** @import { Contract } from "./api.js" */
 /** @import { PreparedRequest } from "./request.js" */
 import { borrowController, returnController } from "./controllers.js";
-import { TimeoutError } from "./errors.js";
+import { RedirectError, TimeoutError } from "./errors.js";
+import { RedirectChain } from "./redirects.js";
 import { buffered } from "./response.js";
 
 const CONNECT_ERRORS = ["ECONNREFUSED", "ENOTFOUND", "EAI_AGAIN", "UND_ERR_CONNECT_TIMEOUT"];
 const CALLER_ERRORS = ["ERR_INVALID_URL", "UND_ERR_INVALID_ARG", "UND_ERR_NOT_SUPPORTED"];
 
-/** @typedef {{ status: number, response?: Response, error?: Error, wasNotSent?: boolean }} Outcome */
+/**
+ * @typedef {object} Outcome
+ * @property {number} status
+ * @property {Response} [response]
+ * @property {Error} [error]
+ * @property {boolean} [wasNotHandled] whether the provider surely did nothing, so that any request can be repeated
+ * @property {RedirectChain} [redirects]
+ */
 
 /**
  * Rejects only if the caller aborts or the request is invalid, neither of which is a failure of the provider.
@@ -30,29 +38,47 @@ export async function attempt(send, { url, init }, contract, remainingMs) {
   }, headersMs);
   if (!init.stream) init.signal?.addEventListener("abort", cancel);
   const signal = init.stream && init.signal ? AbortSignal.any([controller.signal, init.signal]) : controller.signal;
+  const redirects = new RedirectChain(send);
   try {
-    const response = await send(url, { ...init, signal });
+    const response = await redirects.fetch(url, { ...init, signal });
     hasHeaders = true;
     const { status } = response;
-    if (init.stream || !response.body) return { status, response };
+    const outcome = { status, response, redirects, wasNotHandled: status === 429 && !redirects.count };
+    if (init.stream || !response.body) return outcome;
     // arrayBuffer() copies the body twice, so it's only used for bodies without a reader, such as node-fetch's.
     const reader = response.body.getReader?.();
     const chunks = [];
     if (reader) for (let read = await reader.read(); !read.done; read = await reader.read()) chunks.push(read.value);
     else chunks.push(new Uint8Array(await response.arrayBuffer()));
     returnController(loan);
-    return { status, response: buffered(response, chunks.length === 1 ? chunks[0] : Buffer.concat(chunks)) };
+    return { ...outcome, response: buffered(response, chunks.length === 1 ? chunks[0] : Buffer.concat(chunks)) };
   } catch (error) {
     init.signal?.throwIfAborted();
     if (signal.aborted) return { status: 0, error: signal.reason };
-    if (!(error instanceof Error) || !error.cause) throw error;
-    const { code = "" } = /** @type {NodeJS.ErrnoException} */ (error.cause);
-    if (CALLER_ERRORS.includes(code)) throw error;
-    // After a redirect, the connection that failed may be the second one.
-    return { status: 0, error, wasNotSent: CONNECT_ERRORS.includes(code) && init.redirect !== "follow" };
+    if (error instanceof RedirectError) return { status: 0, error };
+    if (!isNetworkError(error)) throw error;
+    return { status: 0, error, wasNotHandled: CONNECT_ERRORS.includes(readCode(error)) && !redirects.count };
   } finally {
     if (init.stream && hasHeaders) timer.unref();
     else clearTimeout(timer);
     init.signal?.removeEventListener("abort", cancel);
   }
+}
+
+/**
+ * fetch gives a network error a cause. node-fetch gives it the type "system", and node:http a code such as ECONNRESET.
+ * @param {unknown} error @returns {error is Error}
+ */
+function isNetworkError(error) {
+  if (!(error instanceof Error)) return false;
+  const code = readCode(error);
+  if (CALLER_ERRORS.includes(code)) return false;
+  if (error.cause || ("type" in error && error.type === "system")) return true;
+  return /^E(?!RR_)[A-Z_]+$/.test(code);
+}
+
+/** @param {Error} error */
+function readCode(error) {
+  const { code } = /** @type {NodeJS.ErrnoException} */ (error.cause || error);
+  return String(code ?? "");
 }

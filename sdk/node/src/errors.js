@@ -6,6 +6,9 @@ export class TimeoutError extends Error {
   name = "TimeoutError";
 }
 
+/** A redirect that can't be followed. It is a TypeError, as with fetch. */
+export class RedirectError extends TypeError {}
+
 export class CircuitOpenError extends Error {
   name = "CircuitOpenError";
 

@@ -1,9 +1,13 @@
 /** @import { PoolClient } from "./api.js" */
+import { createHash } from "node:crypto";
 
 const UTC_NOW = "(now() AT TIME ZONE 'UTC')";
 
 /**
  * The event's ID is inserted before the effect, so a second worker with the same event waits for the first one.
+ *
+ * An event with a source gets a second row, whose consumer_group names the group and the source. An ID without any such
+ * row was stored without a source, and counts for every source. All SDKs use these rows in the same way.
  * @template {PoolClient} Client
  */
 export class ProcessedEvents {
@@ -23,13 +27,14 @@ export class ProcessedEvents {
     )`;
   }
 
-  /** @param {string} eventId @param {string} group @param {(client: Client) => unknown} effect */
-  async processOnce(eventId, group, effect) {
+  /**
+   * @param {string} eventId @param {string} group @param {(client: Client) => unknown} effect
+   * @param {{ source?: string }} options
+   */
+  async processOnce(eventId, group, effect, { source } = {}) {
     if (!eventId || !group) throw new TypeError("an event needs an ID, and a consumer needs a group");
-    const insert = `INSERT INTO ${this.#table} (event_id, consumer_group, processed_at) VALUES ($1, $2, ${UTC_NOW})`;
     return this.#inTransaction(async (client) => {
-      const { rowCount } = await client.query(`${insert} ON CONFLICT DO NOTHING`, [eventId, group]);
-      if (!rowCount) return "duplicate";
+      if (!(await this.#claim(client, eventId, group, source))) return "duplicate";
       await client.query("SAVEPOINT process_once");
       await effect(client);
       // COMMIT reports no error in a transaction that has ended or failed, but this statement does.
@@ -45,6 +50,29 @@ export class ProcessedEvents {
     if (!(windowMs >= 0)) throw new TypeError("the window must be a number of milliseconds");
     const statement = `DELETE FROM ${this.#table} WHERE processed_at < ${UTC_NOW} - $1 * interval '1 millisecond'`;
     return this.#inTransaction(async (client) => (await client.query(statement, [windowMs])).rowCount ?? 0);
+  }
+
+  /**
+   * Stores the event, and returns whether it is new.
+   * @param {Client} client @param {string} eventId @param {string} group @param {string | undefined} source
+   */
+  async #claim(client, eventId, group, source) {
+    if (!source) return this.#insert(client, eventId, group);
+    const prefix = `source:${hash(group)}:`;
+    const sourceGroup = prefix + hash(source);
+    if (!(await this.#insert(client, eventId, sourceGroup))) return false;
+    if (await this.#insert(client, eventId, group)) return true;
+    const withdrawal = `DELETE FROM ${this.#table} WHERE event_id = $1 AND consumer_group = $2 AND NOT EXISTS
+      (SELECT 1 FROM ${this.#table} WHERE event_id = $1 AND consumer_group <> $2 AND consumer_group LIKE $3)`;
+    const { rowCount } = await client.query(withdrawal, [eventId, sourceGroup, `${prefix}%`]);
+    return !rowCount;
+  }
+
+  /** @param {Client} client @param {string} eventId @param {string} group */
+  async #insert(client, eventId, group) {
+    const insert = `INSERT INTO ${this.#table} (event_id, consumer_group, processed_at) VALUES ($1, $2, ${UTC_NOW})`;
+    const { rowCount } = await client.query(`${insert} ON CONFLICT DO NOTHING`, [eventId, group]);
+    return Boolean(rowCount);
   }
 
   /** @template T @param {(client: Client) => Promise<T>} work */
@@ -67,4 +95,9 @@ export class ProcessedEvents {
       client.release(isBroken);
     }
   }
+}
+
+/** @param {string} text */
+function hash(text) {
+  return createHash("sha256").update(text).digest("hex").slice(0, 32);
 }

@@ -7,10 +7,12 @@
 /** @import { PreparedRequest } from "./request.js" */
 import { attempt } from "./attempt.js";
 import { CircuitOpenError, TimeoutError } from "./errors.js";
-import { needsBuffering, prepare, withBufferedBody } from "./request.js";
+import { isRedirect } from "./redirects.js";
+import { hasOriginOf, needsBuffering, prepare, withBufferedBody } from "./request.js";
+import { discardBody } from "./response.js";
 import { delayMs, errorRow, isFailure, isRetryable } from "./retries.js";
 import { REFRESH_ACTION } from "./settings.js";
-import { sleep } from "./timing.js";
+import { sleep, waitAtMost } from "./timing.js";
 import { Token } from "./token.js";
 import { addTracingHeaders } from "./tracing.js";
 
@@ -19,22 +21,35 @@ const LOGGED_ACTIONS = ["fix_request", "alert_and_stop", "check_resource", "esca
 /** @param {Integration} integration @param {Gate} gate @param {api.HttpOptions} options @returns {api.LiveFetch} */
 export function liveFetch(integration, gate, options) {
   const token = options.credentials && new Token(options.credentials);
+  const send = /** @type {typeof fetch | undefined} */ (options.fetch);
+  let hasWarnedOfOrigin = false;
+
+  /** @param {string} url @param {api.Contract} contract */
+  function selectToken(url, contract) {
+    if (!token || hasOriginOf(url, options.baseUrl ?? contract.endpoint)) return token;
+    if (!hasWarnedOfOrigin) {
+      integration.warn(`${gate.name}: ${new URL(url).host} is not the endpoint's origin and gets no credentials`);
+    }
+    hasWarnedOfOrigin = true;
+    return undefined;
+  }
+
   return async (input, init = {}) => {
     const startedAt = performance.now();
     const contract = integration.contract(gate.name);
     if (needsBuffering(input, init)) init = await withBufferedBody(input, init, contract.timeouts.totalMs);
     const request = prepare(input, init, contract, options);
     addTracingHeaders(request.init.headers, integration.settings.tracing);
-    try {
-      const call = new Call(contract, gate, request, startedAt + contract.timeouts.totalMs);
-      const response = await call.run(options.fetch ?? fetch, token);
-      const { action } = response.verdict;
-      if (action && LOGGED_ACTIONS.includes(action))
-        integration.warn(`${gate.name} returned ${response.status}: ${action}`);
-      return response;
-    } finally {
-      gate.recordDuration(performance.now() - startedAt);
+    const call = new Call(contract, gate, request, startedAt);
+    const response = await call.run(send ?? fetch, selectToken(request.url, contract));
+    const { action } = response.verdict;
+    if (action && LOGGED_ACTIONS.includes(action)) {
+      integration.warn(`${gate.name} returned ${response.status}: ${action}`);
     }
+    if (call.hasUnexpectedRedirect) {
+      integration.warn(`${gate.name} returned ${response.status}, and the redirect was not followed: the call failed`);
+    }
+    return response;
   };
 }
 
@@ -43,6 +58,7 @@ class Call {
   #contract;
   #gate;
   #request;
+  #startedAt;
   #deadline;
   #attempts = 0;
   /** @type {Outcome} */
@@ -50,18 +66,27 @@ class Call {
   /** @type {api.ErrorRow | undefined} */
   #row;
 
-  /** @param {api.Contract} contract @param {Gate} gate @param {PreparedRequest} request @param {number} deadline */
-  constructor(contract, gate, request, deadline) {
+  /** @param {api.Contract} contract @param {Gate} gate @param {PreparedRequest} request @param {number} startedAt */
+  constructor(contract, gate, request, startedAt) {
     this.#contract = contract;
     this.#gate = gate;
     this.#request = request;
-    this.#deadline = deadline;
+    this.#startedAt = startedAt;
+    this.#deadline = startedAt + contract.timeouts.totalMs;
+  }
+
+  /** Whether the request must go elsewhere, and nobody sends it there. A 303 follows a request that was handled. */
+  get hasUnexpectedRedirect() {
+    const { response, status } = this.#outcome;
+    if (!response || status === 303 || this.#request.expectsRedirects) return false;
+    return isRedirect(response);
   }
 
   /** @param {typeof fetch} send @param {Token | undefined} token */
   async run(send, token) {
     const { headers, signal, stream } = this.#request.init;
-    let bearer = token && (await token.value());
+    let bearer = token?.current;
+    if (token && !bearer) bearer = await this.#waitForToken(token, token.value());
     let wasRefreshed = false;
     let retries = 0;
     for (;;) {
@@ -75,26 +100,42 @@ class Call {
       if (permit instanceof Error) return this.#reject(permit);
       if (bearer) headers.authorization = `Bearer ${bearer}`;
       if (this.#attempts++) this.#gate.counters.retries++;
-      if (stream) this.#outcome.response?.body?.cancel().catch(() => {});
+      if (stream) discardBody(this.#outcome.response);
       try {
         this.#record(permit, await attempt(send, this.#request, this.#contract, this.#deadline - now));
       } catch (error) {
         this.#gate.breaker.record(permit, undefined, performance.now());
         throw error;
       }
-      if (token && bearer && !wasRefreshed && this.#row?.action === REFRESH_ACTION) {
-        bearer = await token.renew(bearer);
+      if (token && bearer && !wasRefreshed && this.#needsNewToken()) {
+        bearer = await this.#waitForToken(token, token.renew(bearer));
         wasRefreshed = true;
         continue;
       }
       const outcome = this.#outcome;
       if (!isRetryable(this.#contract, outcome, this.#row)) return this.#finish(undefined);
-      if (!this.#request.isRepeatable && !outcome.wasNotSent && outcome.status !== 429) return this.#finish("unsafe");
+      if (!this.#request.isRepeatable && !outcome.wasNotHandled) return this.#finish("unsafe");
       if (retries >= this.#contract.retry.maxRetries) return this.#finish("retries");
       const waitMs = delayMs(this.#contract, outcome, retries++);
       if (performance.now() + waitMs >= this.#deadline) return this.#finish("time");
       await sleep(waitMs, signal);
     }
+  }
+
+  #needsNewToken() {
+    const { redirects } = this.#outcome;
+    if (this.#row?.action !== REFRESH_ACTION || redirects?.hasLeftOrigin) return false;
+    // The request that caused a redirect may have had its effect.
+    return !redirects?.count || this.#request.isRepeatable;
+  }
+
+  /** @param {Token} token @param {Promise<string>} fetching */
+  async #waitForToken(token, fetching) {
+    const bearer = await waitAtMost(fetching, this.#deadline - performance.now(), this.#request.init.signal);
+    if (bearer) return bearer;
+    token.abandonFetch();
+    this.#gate.countCall(true, performance.now() - this.#startedAt);
+    throw new TimeoutError(`${this.#contract.name}: the credentials didn't arrive in time`);
   }
 
   /** @param {Period} permit @param {Outcome} outcome */
@@ -104,7 +145,7 @@ class Call {
     this.#row = errorRow(this.#contract, outcome);
     const failed = isFailure(outcome, this.#row);
     breaker.record(permit, failed, performance.now());
-    if (failed) counters.failures++;
+    if (failed) counters.failedAttempts++;
     if (outcome.error instanceof TimeoutError) counters.timeouts++;
   }
 
@@ -117,6 +158,8 @@ class Call {
 
   /** @param {api.Verdict["stoppedBy"]} stoppedBy */
   #finish(stoppedBy) {
+    const failed = isFailure(this.#outcome, this.#row) || this.hasUnexpectedRedirect;
+    this.#gate.countCall(failed, performance.now() - this.#startedAt);
     const response = /** @type {Response & { verdict: api.Verdict } | undefined} */ (this.#outcome.response);
     if (!response) throw this.#outcome.error;
     response.verdict = { attempts: this.#attempts, action: this.#row?.action, code: this.#row?.code, stoppedBy };

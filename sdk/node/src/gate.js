@@ -5,13 +5,15 @@ import { SlidingWindow } from "./window.js";
 
 export const LATENCY_BUCKETS_MS = [5, 10, 25, 50, 100, 250, 500, 1_000, 2_500, 5_000, 10_000, 30_000];
 
+/** @typedef {{ latency: boolean, attempts: boolean }} OptionalFields what the registry accepts in reports */
+
 /** The state of one contract between calls: its circuit breaker, rate limits and counters. */
 export class Gate {
   /** @type {(Limit & { window: SlidingWindow })[]} */
   #limits = [];
   #buckets = [0, ...LATENCY_BUCKETS_MS.map(() => 0)];
   #sumMs = 0;
-  counters = { calls: 0, failures: 0, retries: 0, rejected: 0, timeouts: 0 };
+  counters = { calls: 0, failures: 0, attempts: 0, failedAttempts: 0, retries: 0, rejected: 0, timeouts: 0 };
 
   /** @param {string} name @param {() => void} onChange */
   constructor(name, onChange) {
@@ -42,19 +44,27 @@ export class Gate {
       return action === "wait" && now + waitMs < deadline ? waitMs : new LimitReachedError(this.name, name, waitMs);
     }
     for (const { window, seconds } of this.#limits) window.add(now, seconds);
-    this.counters.calls++;
+    this.counters.attempts++;
     return permit;
   }
 
-  /** @param {number} ms */
-  recordDuration(ms) {
+  /** Counts a call with the outcome that its caller got. @param {boolean} failed @param {number} ms */
+  countCall(failed, ms) {
+    this.counters.calls++;
+    if (failed) this.counters.failures++;
     let bucket = 0;
     while (bucket < LATENCY_BUCKETS_MS.length && ms > LATENCY_BUCKETS_MS[bucket]) bucket++;
     this.#buckets[bucket]++;
     this.#sumMs += ms;
   }
 
-  latency() {
-    return { buckets: this.#buckets, sum_ms: Math.round(this.#sumMs) };
+  /** @param {OptionalFields} fields */
+  report(fields) {
+    const { attempts, failedAttempts, ...counters } = this.counters;
+    return {
+      ...counters,
+      ...(fields.attempts && { attempts, failed_attempts: failedAttempts }),
+      ...(fields.latency && { latency: { buckets: [...this.#buckets], sum_ms: Math.round(this.#sumMs) } }),
+    };
   }
 }

@@ -1,4 +1,5 @@
 /** @import * as api from "./api.js" */
+/** @import { OptionalFields } from "./gate.js" */
 import { NoSettingsError, describe } from "./errors.js";
 import { liveFetch } from "./fetch.js";
 import { Gate } from "./gate.js";
@@ -106,8 +107,8 @@ export class Integration {
     this.#logger.warn(`integration-registry: ${this.name}: ${message}`);
   }
 
-  /** Returns this integration's part of an instance report. @param {boolean} withLatency */
-  report(withLatency) {
+  /** Returns this integration's part of an instance report. @param {OptionalFields} fields */
+  report(fields) {
     const released = this.#settings?.release ? this.#settings : undefined;
     const gates = [...this.#gates.values()].filter((gate) => this.#settings?.contracts.has(gate.name));
     /** @param {(gate: Gate) => object} read */
@@ -118,7 +119,7 @@ export class Integration {
       applied_at: released ? this.#appliedAt : null,
       refused: this.#refusal ?? null,
       breakers: byContract(({ breaker }) => ({ state: breaker.state(performance.now()), since: breaker.since })),
-      counters: byContract((gate) => ({ ...gate.counters, latency: withLatency ? gate.latency() : undefined })),
+      counters: byContract((gate) => gate.report(fields)),
     };
   }
 

@@ -8,6 +8,7 @@ import { Reporter } from "./reporter.js";
 import { Schedule } from "./schedule.js";
 import { parseDefaults } from "./settings.js";
 import { ChangeStream } from "./stream.js";
+import { waitAtMost } from "./timing.js";
 
 const TOKEN_CHECK_MS = 10_000;
 const NAME = /^[a-z0-9][a-z0-9.-]{0,99}$/;
@@ -21,6 +22,8 @@ export class Registry {
   #tokenCheck;
   /** @type {Map<string, Follower>} */
   #followers = new Map();
+  /** @type {Promise<void> | undefined} */
+  #closing;
 
   /** @param {RegistryOptions} options @param {() => number} clock replaced by the contract suite */
   constructor(options, clock = () => performance.now()) {
@@ -42,9 +45,8 @@ export class Registry {
     return follower.integration;
   }
 
-  async close() {
-    this.#remote.close();
-    await Promise.all(this.#schedules().map((each) => each.stop()));
+  close() {
+    return (this.#closing ??= this.#shutDown());
   }
 
   /** Sends the requests for settings that are due. For the contract suite, after it has moved the clock. */
@@ -55,7 +57,7 @@ export class Registry {
 
   /** @param {string} name */
   #follow(name) {
-    if (this.#remote.isClosed) throw new Error("the registry is closed");
+    if (this.#closing) throw new Error("the registry is closed");
     if (typeof name !== "string" || !NAME.test(name))
       throw new TypeError(`"${name}" is not the name of an integration`);
     const integration = new Integration(name, this.#options.logger, () => this.#reporter.reportSoon());
@@ -69,6 +71,14 @@ export class Registry {
     }
     this.#followers.set(name, follower);
     return follower;
+  }
+
+  async #shutDown() {
+    const running = Promise.all(this.#schedules().map((schedule) => schedule.stop()));
+    if (this.#options.report !== false) await this.#reporter.close();
+    this.#remote.close();
+    // Requests end at once now, but a token function may not.
+    await waitAtMost(running, 1_000);
   }
 
   async #checkToken() {

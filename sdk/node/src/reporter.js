@@ -5,10 +5,12 @@ import { describe } from "./errors.js";
 import { LATENCY_BUCKETS_MS } from "./gate.js";
 import { StatusError, requestedWaitMs } from "./remote.js";
 import { Schedule } from "./schedule.js";
-import { Backoff, between } from "./timing.js";
+import { Backoff, between, waitAtMost } from "./timing.js";
 import { SDK } from "./version.js";
 
 const GATHER_MS = 200;
+const LAST_REPORT_MS = 2_000;
+const NO_OPTIONAL_FIELDS = { latency: false, attempts: false };
 const MAX_ATTEMPTS_PER_REQUEST = 1_000;
 
 /** Tells the registry which releases this process uses, its circuit breakers and its counters. */
@@ -17,7 +19,7 @@ export class Reporter {
   #followers;
   #identity;
   #backoff = new Backoff();
-  #acceptsLatency = false;
+  #fields = NO_OPTIONAL_FIELDS;
   #isFailing = false;
   schedule = new Schedule(
     () => this.#report(),
@@ -35,25 +37,61 @@ export class Reporter {
     this.schedule.runWithin(GATHER_MS);
   }
 
+  /** Stops the regular reports, and sends a last one. It gives up after two seconds. */
+  async close() {
+    const lastReport = this.schedule.stop().then(async () => {
+      await this.#sendLastReport();
+      return true;
+    });
+    try {
+      if (!(await waitAtMost(lastReport, LAST_REPORT_MS))) throw new Error("the registry didn't respond in time");
+    } catch (error) {
+      this.#listServed()[0]?.warn(`the last report failed, so the latest calls are not counted: ${describe(error)}`);
+    }
+  }
+
+  async #sendLastReport() {
+    if (!this.#listServed().length) return;
+    const { latency, attempts } = this.#fields;
+    await this.#send();
+    // A short job only learns from this answer which fields the registry accepts.
+    if (latency !== this.#fields.latency || attempts !== this.#fields.attempts) await this.#send();
+  }
+
   async #report() {
-    const served = [...this.#followers.values()].filter((each) => each.isServed).map((each) => each.integration);
+    const served = this.#listServed();
     if (!served.length) return;
     try {
-      const integrations = Object.fromEntries(served.map((each) => [each.name, each.report(this.#acceptsLatency)]));
-      const answer = await this.#remote.post("instances", { ...this.#identity, integrations });
-      for (const integration of served) await this.#reportResolved(integration);
-      this.#acceptsLatency = String(answer.latency_buckets_ms) === String(LATENCY_BUCKETS_MS);
+      const seconds = await this.#send();
       this.#isFailing = false;
       this.#backoff.reset();
-      const seconds = Math.min(Math.max(Number(answer.report_every_seconds) || 30, 1), 3_600);
       this.schedule.runWithin(seconds * between(800, 1_000));
     } catch (error) {
       if (!this.#isFailing && !this.#remote.isClosed) served[0].warn(`the report failed: ${describe(error)}`);
       this.#isFailing = true;
-      this.#acceptsLatency = false;
+      this.#fields = NO_OPTIONAL_FIELDS;
       this.schedule.pause(this.#backoff.next(requestedWaitMs(error)));
       this.reportSoon();
     }
+  }
+
+  /** Returns the seconds until the next report. */
+  async #send() {
+    const served = this.#listServed();
+    const reports = served.map((integration) => [integration.name, integration.report(this.#fields)]);
+    const integrations = Object.fromEntries(reports);
+    const answer = await this.#remote.post("instances", { ...this.#identity, integrations });
+    for (const integration of served) await this.#reportResolved(integration);
+    this.#fields = {
+      latency: String(answer.latency_buckets_ms) === String(LATENCY_BUCKETS_MS),
+      attempts: answer.accepts_attempts === true,
+    };
+    return Math.min(Math.max(Number(answer.report_every_seconds) || 30, 1), 3_600);
+  }
+
+  #listServed() {
+    const followers = [...this.#followers.values()];
+    return followers.filter((follower) => follower.isServed).map((follower) => follower.integration);
   }
 
   /** @param {Integration} integration */

@@ -10,11 +10,17 @@ const SAFE_METHODS = ["GET", "HEAD", "OPTIONS"];
  * @property {string} url
  * @property {CallOptions & { headers: Record<string, string> }} init with header names in lower case
  * @property {boolean} isRepeatable whether sending it twice can't have a second effect
+ * @property {boolean} expectsRedirects whether the caller asked to receive redirects itself
  */
+
+/** Also accepts the Request classes of node-fetch and undici. @param {unknown} input @returns {input is Request} */
+function isRequest(input) {
+  return typeof input === "object" && input !== null && "url" in input;
+}
 
 /** Whether the body can only be read once. @param {string | URL | Request} input @param {CallOptions} init */
 export function needsBuffering(input, { body }) {
-  return input instanceof Request || (typeof body === "object" && body !== null && Symbol.asyncIterator in body);
+  return isRequest(input) || (typeof body === "object" && body !== null && Symbol.asyncIterator in body);
 }
 
 /**
@@ -22,21 +28,32 @@ export function needsBuffering(input, { body }) {
  * @returns {Promise<CallOptions>}
  */
 export async function withBufferedBody(input, init, timeoutMs) {
-  const request = input instanceof Request ? new Request(input, init) : undefined;
-  const { method, headers } = request ?? init;
-  const signal = init.signal ?? (input instanceof Request ? input.signal : undefined);
-  const stream = (request ?? new Response(init.body)).body;
-  if (!stream) return { ...init, method, headers, signal };
+  if (isRequest(input)) init = mergeRequest(input, init);
+  if (!needsBuffering("", init)) return init;
+  const { signal } = init;
+  const stream = /** @type {ReadableStream} */ (new Response(init.body).body);
   // Within AbortSignal.any, an AbortSignal.timeout can be garbage collected before it fires.
   const timeout = new AbortController();
   const timer = setTimeout(() => timeout.abort(new TimeoutError("the request's body didn't end in time")), timeoutMs);
   const limit = signal ? AbortSignal.any([timeout.signal, signal]) : timeout.signal;
   try {
     const body = await new Response(stream.pipeThrough(new TransformStream(), { signal: limit })).arrayBuffer();
-    return { ...init, method, headers, signal, body };
+    return { ...init, body };
   } finally {
     clearTimeout(timer);
   }
+}
+
+/** The options take precedence, as with fetch. @param {Request} request @param {CallOptions} init */
+function mergeRequest(request, init) {
+  return {
+    ...init,
+    method: init.method ?? request.method,
+    headers: init.headers ?? request.headers,
+    body: init.body ?? request.body,
+    redirect: init.redirect ?? request.redirect,
+    signal: init.signal ?? request.signal,
+  };
 }
 
 /**
@@ -51,12 +68,20 @@ export function prepare(input, init, contract, options) {
     if (contract.idempotencyHeader) headers[contract.idempotencyHeader] ||= randomUUID();
     isRepeatable = Boolean(contract.idempotencyHeader) || method === "PUT" || method === "DELETE";
   }
-  const url = resolve(input instanceof Request ? input.url : String(input), options.baseUrl ?? contract.endpoint);
+  const url = resolve(isRequest(input) ? input.url : String(input), options.baseUrl ?? contract.endpoint);
   if (!url)
     throw new NoSettingsError(`${contract.name} has no endpoint; add one to the design record, or pass baseUrl`);
   const dispatcher = init.dispatcher ?? /** @type {RequestInit["dispatcher"]} */ (options.dispatcher);
   const redirect = init.redirect ?? "manual";
-  return { url, init: { signal: null, ...init, method, headers, dispatcher, redirect }, isRepeatable };
+  const expectsRedirects = init.redirect === "manual";
+  const fullInit = { signal: null, ...init, method, headers, dispatcher, redirect };
+  return { url, init: fullInit, isRepeatable, expectsRedirects };
+}
+
+/** Without an endpoint, the caller's own URL counts as one. @param {string} url @param {string | undefined} endpoint */
+export function hasOriginOf(url, endpoint) {
+  if (!endpoint || url.startsWith(`${endpoint}/`)) return true;
+  return new URL(url).origin === new URL(endpoint).origin;
 }
 
 /** @param {string} path @param {string | undefined} endpoint */

@@ -1,3 +1,5 @@
+import { Readable } from "node:stream";
+
 const decoder = new TextDecoder();
 
 /** A response whose body has been received. It only creates a stream on demand, because streams are slow to create. */
@@ -7,6 +9,8 @@ class BufferedResponse {
   #isUsed = false;
   /** @type {Response | undefined} */
   #copy;
+  /** @type {Readable | undefined} */
+  #nodeStream;
 
   /** @param {Response} original @param {Uint8Array} bytes */
   constructor(original, bytes) {
@@ -27,7 +31,9 @@ class BufferedResponse {
   }
 
   get body() {
-    return this.#native().body;
+    if (!(this.#original.body instanceof Readable)) return this.#native().body;
+    // As in node-fetch, looking at the stream doesn't use up the body.
+    return (this.#nodeStream ??= Readable.from(this.#readLazily(), { objectMode: false }));
   }
 
   get bodyUsed() {
@@ -37,6 +43,11 @@ class BufferedResponse {
   async arrayBuffer() {
     const bytes = this.#take();
     return bytes ? new Uint8Array(bytes).buffer : this.#native().arrayBuffer();
+  }
+
+  /** As in node-fetch. */
+  async buffer() {
+    return Buffer.from(await this.arrayBuffer());
   }
 
   async bytes() {
@@ -64,6 +75,10 @@ class BufferedResponse {
     return buffered(this.#original, this.#bytes);
   }
 
+  async *#readLazily() {
+    yield await this.buffer();
+  }
+
   /** Returns the bytes, unless they were read before or passed to a stream. */
   #take() {
     if (this.#copy || this.#isUsed) return undefined;
@@ -73,11 +88,18 @@ class BufferedResponse {
 
   #native() {
     if (this.#isUsed) return this.#original;
-    return (this.#copy ??= new Response(this.#bytes, { headers: this.#original.headers }));
+    return (this.#copy ??= new Response(this.#bytes, { headers: [...this.#original.headers] }));
   }
 }
 
 /** @param {Response} response @param {Uint8Array} bytes @returns {Response} */
 export function buffered(response, bytes) {
   return /** @type {Response & BufferedResponse} */ (new BufferedResponse(response, bytes));
+}
+
+/** Frees the connection of a response that nobody will read. @param {Response | undefined} response */
+export function discardBody(response) {
+  const body = response?.body;
+  if (body instanceof Readable) body.destroy();
+  else body?.cancel().catch(() => {});
 }

@@ -1,6 +1,7 @@
 /** Decides what the result of an attempt means under a contract. No I/O. */
 /** @import { Contract, ErrorRow } from "./api.js" */
 /** @import { Outcome } from "./attempt.js" */
+import { RedirectError } from "./errors.js";
 import { FINAL_ACTIONS, REFRESH_ACTION, RETRY_ACTIONS } from "./settings.js";
 import { between, retryAfterMs } from "./timing.js";
 
@@ -23,8 +24,8 @@ export function isFailure({ response, status }, row) {
 }
 
 /** @param {Contract} contract @param {Outcome} outcome @param {ErrorRow | undefined} row */
-export function isRetryable({ retry }, { response, status }, row) {
-  if (!response) return retry.onNetworkErrors;
+export function isRetryable({ retry }, { response, status, error }, row) {
+  if (!response) return retry.onNetworkErrors && !(error instanceof RedirectError);
   const action = row?.action ?? "";
   if (FINAL_ACTIONS.includes(action) || action === REFRESH_ACTION) return false;
   return retry.onStatuses.includes(status) || RETRY_ACTIONS.includes(action);

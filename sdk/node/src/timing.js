@@ -17,11 +17,31 @@ export async function sleep(ms, signal) {
   await setTimeout(Math.ceil(ms) + 1, undefined, { signal: signal ?? undefined }).catch(() => signal?.throwIfAborted());
 }
 
+/**
+ * Waits for a promise that can't be cancelled, until the time is over or the signal aborts.
+ * @template T @param {Promise<T>} promise @param {number} ms @param {AbortSignal | null} [signal]
+ * @returns {Promise<T | undefined>} undefined if the time is over
+ */
+export async function waitAtMost(promise, ms, signal) {
+  const finished = new AbortController();
+  const cancel = () => finished.abort(signal?.reason);
+  if (signal?.aborted) cancel();
+  signal?.addEventListener("abort", cancel);
+  try {
+    return await Promise.race([promise, sleep(Math.max(0, ms), finished.signal).then(() => undefined)]);
+  } finally {
+    signal?.removeEventListener("abort", cancel);
+    finished.abort();
+  }
+}
+
 /** @param {Response} response */
 export function retryAfterMs(response) {
   const text = response.headers.get("retry-after") ?? "";
   if (/^\d{1,10}$/.test(text)) return Number(text) * 1_000;
-  const date = /^[A-Z][a-z]{2}/.test(text) ? Date.parse(text) : NaN;
+  if (!/^[A-Z][a-z]{2}/.test(text)) return undefined;
+  // The asctime form ends with the year and names no zone, but it is in UTC too.
+  const date = Date.parse(/:\d\d \d{4}$/.test(text) ? `${text} GMT` : text);
   return Number.isNaN(date) ? undefined : Math.max(0, date - Date.now());
 }
 

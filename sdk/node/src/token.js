@@ -16,6 +16,11 @@ export class Token {
     this.#value = clean(source && typeof source === "object" ? readFileSync(source.file, "utf8") : source);
   }
 
+  /** The last token, or an empty string. */
+  get current() {
+    return this.#value;
+  }
+
   async value() {
     if (typeof this.#source === "object") {
       // The file may be missing or empty while it is replaced.
@@ -32,12 +37,21 @@ export class Token {
     return current === refused ? this.#fetch() : current;
   }
 
+  /** Stops sharing a fetch that takes too long, so that the next call starts another. */
+  abandonFetch() {
+    this.#fetching = undefined;
+  }
+
   #fetch() {
     if (typeof this.#source !== "function") return this.#value;
-    return (this.#fetching ??= Promise.resolve()
+    if (this.#fetching) return this.#fetching;
+    const fetching = Promise.resolve()
       .then(this.#source)
       .then((token) => (this.#value = clean(token)))
-      .finally(() => (this.#fetching = undefined)));
+      .finally(() => {
+        if (this.#fetching === fetching) this.#fetching = undefined;
+      });
+    return (this.#fetching = fetching);
   }
 }
 

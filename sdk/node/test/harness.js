@@ -1,8 +1,10 @@
-/** Connects the SDK to the line protocol of sdk/contract. */
+/** Connects the SDK to the line protocol of sdk/contract. The option `face` chooses the fetch to wrap. */
 import { readFileSync } from "node:fs";
 import { createInterface } from "node:readline";
+import nodeFetch from "node-fetch";
 import pg from "pg";
-import { Agent, ProxyAgent } from "undici";
+import { Agent, ProxyAgent, fetch as undiciFetch } from "undici";
+import { RedirectError } from "../src/errors.js";
 import { ProcessedEvents, Registry, VERSION, withTracing } from "../src/index.js";
 
 const DATABASE_URL = process.env.CONTRACT_DATABASE_URL;
@@ -19,6 +21,7 @@ const CAN = [
   "problems",
   "resolved",
   "rollouts",
+  "redirects",
 ];
 const ERRORS = {
   CircuitOpenError: "circuit_open",
@@ -26,7 +29,10 @@ const ERRORS = {
   TimeoutError: "timeout",
   NoSettingsError: "no_settings",
   TypeError: "network",
+  FetchError: "network",
 };
+const FACES = { "node-fetch": nodeFetch, undici: undiciFetch };
+const REDIRECT_MODES = { follow: "follow", return: "manual" };
 
 function dispatcher(proxy, tls) {
   if (proxy) return new ProxyAgent(proxy);
@@ -59,7 +65,9 @@ class Slot {
     this.changes = [];
     this.integration.onChange(() => Promise.reject(new Error("a listener that fails")));
     this.integration.onChange((previous, current) => this.changes.push([previous?.release, current.release]));
+    this.redirect = REDIRECT_MODES[command.redirects];
     this.fetch = this.integration.http("payments-api", {
+      fetch: FACES[command.face],
       credentials: command.credentials && (() => command.credentials.shift()),
       dispatcher: dispatcher(command.provider_proxy, command.tls),
     });
@@ -79,9 +87,10 @@ class Slot {
   async call({ method, path, headers, context = {} }) {
     try {
       const incoming = { ...context, requestId: context.request_id };
-      const response = await withTracing(incoming, () => this.fetch(path, { method, headers }));
+      const response = await withTracing(incoming, () => this.fetch(path, { method, headers, redirect: this.redirect }));
       return { status: response.status, body: await response.text() };
     } catch (error) {
+      if (error instanceof RedirectError) return { error: "redirect" };
       if (!ERRORS[error.name]) throw error;
       return { error: ERRORS[error.name], message: error.message };
     }
@@ -106,7 +115,8 @@ class Slot {
       if (command.roll_back) await client.query("ROLLBACK");
     };
     if (command.window_s !== undefined) await events.forget(command.window_s * 1_000);
-    return { result: await events.processOnce(command.event_id, command.group, effect).catch(() => "failed") };
+    const processing = events.processOnce(command.event_id, command.group, effect, { source: command.source });
+    return { result: await processing.catch(() => "failed") };
   }
 }
 

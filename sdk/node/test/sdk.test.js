@@ -4,10 +4,12 @@ import { randomBytes } from "node:crypto";
 import { getEventListeners, once } from "node:events";
 import { readFileSync } from "node:fs";
 import { createServer } from "node:http";
-import { Readable } from "node:stream";
-import { arrayBuffer, text } from "node:stream/consumers";
+import { PassThrough, Readable } from "node:stream";
+import { text } from "node:stream/consumers";
 import { test } from "node:test";
 import { inspect } from "node:util";
+import nodeFetch, { Request as NodeFetchRequest } from "node-fetch";
+import * as undici from "undici";
 import { CircuitBreaker } from "../src/breaker.js";
 import { OfflineRegistry, VERSION } from "../src/index.js";
 
@@ -50,14 +52,53 @@ for (const size of [0, 3, 300_000]) {
   });
 }
 
-test("a wrapped fetch may return its body as a Node.js stream, as node-fetch does", async (t) => {
-  const withNodeStream = async (url, init) => {
-    const { status, headers, body } = await fetch(url, init);
-    const stream = Readable.fromWeb(body);
-    return { status, headers, body: stream, arrayBuffer: () => arrayBuffer(stream) };
-  };
-  const { call } = await setUp(t, (response) => response.end('{"é":1}'), { fetch: withNodeStream });
-  assert.deepEqual(await (await call("")).json(), { é: 1 });
+test("a response of node-fetch keeps its Node.js stream and buffer()", async (t) => {
+  const { call } = await setUp(t, (response) => response.end('{"é":1}'), { fetch: nodeFetch });
+  assert.equal(await text((await call("")).body.pipe(new PassThrough())), '{"é":1}');
+  assert.equal((await (await call("")).buffer()).toString(), '{"é":1}');
+  const response = await call("");
+  assert.ok(response.body);
+  assert.equal((await response.clone().blob()).size, 8);
+  assert.deepEqual(await response.json(), { é: 1 });
+});
+
+for (const [name, library] of Object.entries({
+  fetch: { fetch, Request },
+  "node-fetch": { fetch: nodeFetch, Request: NodeFetchRequest },
+  undici,
+})) {
+  test(`with ${name}, a streamed call is retried`, async (t) => {
+    const respond = (response, count) => response.writeHead(count === 1 ? 500 : 200).end(`body ${count}`);
+    const { call } = await setUp(t, respond, { fetch: library.fetch });
+    assert.equal(await (await call("", { stream: true })).text(), "body 2");
+  });
+
+  test(`with ${name}, a Request keeps its body and its redirect mode`, async (t) => {
+    const respond = (response, _, { url }) => response.writeHead(url === "/" ? 307 : 200, { location: "/moved" }).end();
+    const { call, endpoint, seen } = await setUp(t, respond, { fetch: library.fetch });
+    const send = (redirect) => call(new library.Request(endpoint, { method: "POST", body: "order", redirect }));
+    const response = await send("follow");
+    assert.deepEqual([response.status, response.url, response.redirected], [200, `${endpoint}/moved`, true]);
+    assert.equal(seen[1].body, "order");
+    assert.equal((await send("manual")).status, 307);
+    await assert.rejects(send("error"), /the provider redirected with 307/);
+    assert.equal(seen.length, 4);
+  });
+}
+
+test("credentials that hang end with the signal or the total time, and are then requested again", async (t) => {
+  let requests = 0;
+  const credentials = () => (++requests === 1 ? new Promise(() => {}) : "token");
+  const contract = { timeouts: { total_ms: 1_000 } };
+  const { call, integration } = await setUp(t, (response) => response.end(), { contract, credentials });
+  const controller = new AbortController();
+  const cancelled = call("", { signal: controller.signal });
+  controller.abort(new Error("enough"));
+  await assert.rejects(cancelled, /enough/);
+  await assert.rejects(call(""), { name: "TimeoutError", message: "api: the credentials didn't arrive in time" });
+  assert.equal((await call("")).status, 200);
+  const { calls, failures } = integration.counters("api");
+  assert.deepEqual([calls, failures, requests], [2, 1, 2]);
 });
 
 test("the body of a Request or a stream is sent again in a retry", async (t) => {
@@ -77,7 +118,8 @@ test("an abort or an invalid request is neither retried nor a failure", async (t
   const { call, integration } = await setUp(t, () => controller.abort(new Error("enough")));
   await assert.rejects(call("", { signal: controller.signal }), /enough/);
   await assert.rejects(call("", { body: "not allowed with GET" }), TypeError);
-  assert.deepEqual(integration.counters("api"), { calls: 2, failures: 0, retries: 0, rejected: 0, timeouts: 0 });
+  const nothing = { calls: 0, failures: 0, failedAttempts: 0, retries: 0, rejected: 0, timeouts: 0 };
+  assert.deepEqual(integration.counters("api"), { ...nothing, attempts: 2 });
   assert.deepEqual(getEventListeners(controller.signal, "abort"), []);
 });
 

@@ -286,8 +286,8 @@ def test_breakers_and_counts_are_reported_as_they_change(registry: Registry, con
     [last] = registry.reports[-1:]
     assert last["instance"] == "orders-1" and last["sdk"].startswith("integration-registry-sdk-python/")
     assert told(registry)["counters"]["payments-api"] == {
-        "calls": 3,
-        "failures": 3,
+        "calls": 1,
+        "failures": 1,
         "retries": 2,
         "rejected": 1,
         "timeouts": 0,

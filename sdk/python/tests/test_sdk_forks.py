@@ -41,7 +41,8 @@ for name, is_new in ways.items():
         while not is_new() and time.monotonic() < deadline:
             time.sleep(0.02)
         closed.integration(sys.argv[3])
-        os._exit(0 if is_new() and registry.instance != "parent" and not closed._threads else 1)
+        is_named = registry.instance.startswith(f"parent-{os.getpid()}-")
+        os._exit(0 if is_new() and is_named and not closed._threads else 1)
     children[child] = name
 print("forked", flush=True)
 for child, name in children.items():

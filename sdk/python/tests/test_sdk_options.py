@@ -102,14 +102,9 @@ def test_a_provider_may_have_a_private_authority_and_ask_for_a_certificate(
             call(integration, "GET", "x")
 
 
-def test_what_cannot_be_combined_is_refused(obeying: Obeying) -> None:
+def test_an_unknown_option_is_refused(obeying: Obeying) -> None:
     integration = obeying()
-    transport, asynchronous = httpx.HTTPTransport(), httpx.AsyncHTTPTransport()
-    said = "transport= makes its own connections: give proxy=, verify= to that transport instead"
-    with pytest.raises(ValueError, match=said):
-        integration.http("payments-api", transport=transport, proxy="http://127.0.0.1:9", verify=False)
-    with pytest.raises(ValueError, match=said):
-        integration.async_http("payments-api", transport=asynchronous, proxy="http://127.0.0.1:9", verify=False)
+    transport = httpx.HTTPTransport()
     with pytest.raises(TypeError, match="has no option app, proxies"):
         integration.http("payments-api", proxies={}, app=None)
     integration.http("payments-api", transport=transport, verify=True, trust_env=True, http2=False).close()

@@ -76,20 +76,6 @@ def test_blanks_and_newlines_around_a_token_do_not_matter(registry: Registry, to
         assert sdk.integration(INTEGRATION).settings.release == 1
 
 
-@pytest.mark.parametrize("token", ["", " \n", None, f"Bearer {SECRET}", f"{SECRET}ü", f"{SECRET}\nx", 7, b"x"])
-def test_what_is_no_token_is_refused_at_once_and_not_shown(token: object) -> None:
-    with pytest.raises(ValueError, match="token") as caught:
-        Sdk("https://registry.example", token)  # type: ignore[arg-type]
-    assert SECRET not in str(caught.value)
-
-
-@pytest.mark.parametrize("url", ["registry.example", "", None, "htp://x", "https://", f"https://ann:{SECRET}@x"])
-def test_what_is_no_address_is_refused_at_once_and_not_shown(url: str) -> None:
-    with pytest.raises(ValueError, match="the registry's address") as caught:
-        Sdk(url, "t")
-    assert SECRET not in str(caught.value) and "htp" not in str(caught.value)
-
-
 def test_a_token_in_a_file_is_read_again_when_it_changes(registry: Registry, connect: Connect, tmp_path: Path) -> None:
     file = tmp_path / "token"
     file.write_text(f"{TOKEN}\n")

@@ -75,10 +75,13 @@ def test_metrics_have_the_names_of_the_design_document(obeying: Callable[..., In
         client.get("/")
     collector, own = Collector(integration.registry), CollectorRegistry()
     collector.watch_lag("orders-to-payments", "orders.events", lambda: 12)
-    collector.watch_dead_letters("orders-to-payments", "orders.events.dlq", lambda: 1)
+    collector.watch_dead_letters(
+        "orders-to-payments", "orders.events.dlq", lambda: 1, metric="integration_payments_dlq_depth"
+    )
     own.register(collector)
     lines = generate_latest(own).decode().splitlines()
     start = "integration_orders_to_payments"
+    place = 'environment="production",integration="orders-to-payments"'
     for line in (
         f'{start}_requests_total{{contract="payments-api",outcome="200"}} 1.0',
         f'{start}_requests_total{{contract="payments-api",outcome="500"}} 1.0',
@@ -86,8 +89,8 @@ def test_metrics_have_the_names_of_the_design_document(obeying: Callable[..., In
         f'{start}_latency_p99_ms_count{{contract="payments-api"}} 2.0',
         f"# TYPE {start}_latency_p99_ms histogram",
         f'{start}_circuit_open{{contract="payments-api"}} 1.0',
-        f'{start}_consumer_lag{{topic="orders.events"}} 12.0',
-        f'{start}_dlq_depth{{topic="orders.events.dlq"}} 1.0',
+        f'{start}_consumer_lag{{{place},topic="orders.events"}} 12.0',
+        f'integration_payments_dlq_depth{{{place},topic="orders.events.dlq"}} 1.0',
         'integration_settings_release{integration="orders-to-payments"} 1.0',
         'integration_settings_refused{integration="orders-to-payments"} 0.0',
     ):

@@ -5,6 +5,12 @@ import time
 from ..bench import LATE_S, PATIENCE_S, WITHIN_S, Bench, case, each
 from ..provider import Reply
 
+DATE_FORMS = {
+    "IMF-fixdate": "%a, %d %b %Y %H:%M:%S GMT",
+    "RFC 850": "%A, %d-%b-%y %H:%M:%S GMT",
+    "asctime": "%a %b %e %H:%M:%S %Y",
+}
+
 
 @case("calls")
 def it_retries_as_often_and_as_late_as_stated(bench: Bench) -> None:
@@ -59,6 +65,22 @@ def retry_after_is_waited_for(bench: Bench) -> None:
     bench.provider.will(Reply(429, {"Retry-After": "1"}), 200)
     assert bench.call("POST")["status"] == 200
     assert 1.0 <= bench.provider.seen[1].at - bench.provider.seen[0].at < 1.0 + LATE_S
+
+
+@each("calls", DATE_FORMS)
+def a_retry_after_date_is_read_as_utc(bench: Bench, form: str) -> None:
+    bench.obey()
+    for offset_s, status in ((-600, 200), (600, 429)):
+        date = time.strftime(DATE_FORMS[form], time.gmtime(time.time() + offset_s))
+        bench.provider.will(Reply(429, {"Retry-After": date}), 200)
+        assert bench.call()["status"] == status, "only a date within the total time is waited for"
+
+
+@case("calls")
+def a_slow_failure_does_not_shorten_the_next_attempt(bench: Bench) -> None:
+    bench.obey(retry={"max_retries": 1, "attempt_timeout_ms": 2_000})
+    bench.provider.will(Reply(500, after_s=1.3), Reply(after_s=0.9))
+    assert bench.call().get("status") == 200
 
 
 @case("calls")
@@ -137,6 +159,20 @@ def the_breaker_opens_and_a_trial_closes_it(bench: Bench) -> None:
     time.sleep(1.05)
     assert bench.call()["status"] == 200
     assert bench.state()["breakers"]["payments-api"] == "closed"
+
+
+@case("calls")
+def the_breaker_closes_only_after_all_its_trials(bench: Bench) -> None:
+    breaker = {"minimum_calls": 2, "open_seconds": 2, "half_open_calls": 5}
+    bench.obey(circuit_breaker=breaker, retry={"max_retries": 1})
+    bench.provider.will(500, 500)
+    bench.call()
+    bench.within(PATIENCE_S, lambda: bench.state()["breakers"]["payments-api"] == "half_open", "the trials begin")
+    states = []
+    for _ in range(5):
+        assert bench.call()["status"] == 200
+        states.append(bench.state()["breakers"]["payments-api"])
+    assert states == ["half_open"] * 4 + ["closed"]
 
 
 @case("calls")

@@ -25,3 +25,33 @@ def an_event_is_forgotten_after_the_window(bench: Bench) -> None:
     bench.obey()
     said = [bench.harness.ask("process", event_id="e-5", group="payers", window_s=s)["result"] for s in (600, 600, 0)]
     assert said == ["done", "duplicate", "done"]
+
+
+@case("events", "events")
+def the_same_id_from_another_source_is_another_event(bench: Bench) -> None:
+    bench.obey()
+    sources = ("/shop/nl", "/shop/be", "/shop/nl", "/shop/be")
+    assert [_process(bench, "e-6", source=source) for source in sources] == ["done", "done", "duplicate", "duplicate"]
+    assert _process(bench, "e-6", source="/shop/de", fail=True) == "failed"
+    assert _process(bench, "e-6", source="/shop/de", roll_back=True) == "failed"
+    assert _process(bench, "e-6", source="/shop/de") == "done"
+
+
+@case("events", "events")
+def an_id_that_was_stored_without_a_source_counts_for_every_source(bench: Bench) -> None:
+    bench.obey()
+    assert _process(bench, "e-7") == "done"
+    assert _process(bench, "e-7", source="/shop/nl", group="shippers") == "done"
+    sources = ("/shop/nl", "/shop/be", "/shop/nl")
+    assert [_process(bench, "e-7", source=source) for source in sources] == ["duplicate"] * 3
+
+
+@case("events", "events")
+def a_consumer_that_passes_no_source_sees_events_that_had_one(bench: Bench) -> None:
+    bench.obey()
+    assert _process(bench, "e-8", source="/shop/nl") == "done"
+    assert _process(bench, "e-8") == "duplicate", "old and new consumers run together during a deployment"
+
+
+def _process(bench: Bench, event_id: str, group: str = "payers", **details: object) -> object:
+    return bench.harness.ask("process", event_id=event_id, group=group, **details)["result"]

@@ -1,8 +1,14 @@
 """What an SDK tells the registry."""
 
-from ..bench import PATIENCE_S, Bench, case
+import time
+from typing import Any
+
+from ..bench import LATE_S, PATIENCE_S, Bench, case, each
 from ..provider import Reply
 from ..registry import INTEGRATION
+
+LATENCY_BUCKETS_MS = [5, 10, 25, 50, 100, 250, 500, 1_000, 2_500, 5_000, 10_000, 30_000]
+LAST_REPORT_S = 2.0
 
 
 @case("reports")
@@ -31,7 +37,7 @@ def it_reports_a_breaker_that_opens_and_what_it_counted(bench: Bench) -> None:
     bench.call()
     is_open = {"payments-api": "open"}
     bench.within(3, lambda: _breakers(bench) == is_open, "a report of the open breaker")
-    counters = bench.reported()["counters"]["payments-api"]
+    counters = bench.stop_and_read_counters()
     assert (counters["calls"], counters["failures"], counters["retries"]) == (2, 2, 0)
 
 
@@ -50,6 +56,63 @@ def it_reports_a_redriven_message_as_resolved(bench: Bench) -> None:
         bench.harness.ask("resolved", attempt=attempt)
     bench.within(PATIENCE_S, lambda: bench.registry.resolved, "a report of the message")
     assert bench.registry.resolved == [{"integration": INTEGRATION, "attempts": [17]}]
+
+
+@case("reports")
+def a_call_counts_once_with_its_last_outcome(bench: Bench) -> None:
+    bench.registry.report_answer["accepts_attempts"] = True
+    bench.obey()
+    bench.provider.will(503, 200, 500, 500, 500, 404)
+    assert [bench.call()["status"] for _ in range(3)] == [200, 500, 404]
+    expected = {"calls": 3, "failures": 1, "attempts": 6, "failed_attempts": 4, "retries": 3}
+    assert bench.stop_and_read_counters() == expected | {"rejected": 0, "timeouts": 0}
+
+
+@case("reports")
+def an_older_registry_gets_only_the_counters_that_it_knows(bench: Bench) -> None:
+    bench.obey()
+    bench.provider.will(503, 200)
+    bench.call()
+    assert bench.stop_and_read_counters() == {"calls": 1, "failures": 0, "retries": 1, "rejected": 0, "timeouts": 0}
+    assert "attempts" not in str(bench.registry.reports)
+
+
+@each("reports", ("the breaker", "a limit", "a limit that waits too long"))
+def a_rejected_call_has_no_latency(bench: Bench, rejected_by: str) -> None:
+    bench.registry.report_answer["latency_buckets_ms"] = LATENCY_BUCKETS_MS
+    changes: dict[str, dict[str, Any]] = {
+        "the breaker": {"circuit_breaker": {"minimum_calls": 1, "open_seconds": 60}},
+        "a limit": {"rate_limit": {"daily_quota": 1}},
+        "a limit that waits too long": {"rate_limit": {"daily_quota": 1, "daily_action": "wait"}},
+    }
+    bench.obey(retry={"max_retries": 0}, **changes[rejected_by])
+    bench.provider.usual = Reply(500, after_s=0.06)
+    for _ in range(4):
+        bench.call()
+    counters = bench.stop_and_read_counters()
+    assert (counters["calls"], counters["failures"], counters["rejected"]) == (1, 1, 3)
+    buckets = counters["latency"]["buckets"]
+    assert sum(buckets) == 1 and buckets[:4] == [0, 0, 0, 0]
+
+
+@case("reports", "resolved")
+def stopping_sends_a_last_report(bench: Bench) -> None:
+    bench.obey()
+    bench.within(PATIENCE_S, bench.reported, "the first report")
+    bench.call()
+    bench.harness.ask("resolved", attempt="17")
+    assert bench.stop_and_read_counters()["calls"] == 1
+    assert bench.registry.resolved[-1] == {"integration": INTEGRATION, "attempts": [17]}
+
+
+@case("reports")
+def stopping_waits_only_briefly_for_a_silent_registry(bench: Bench) -> None:
+    bench.registry.report_after_s = PATIENCE_S
+    bench.obey()
+    bench.call()
+    started_at = time.monotonic()
+    bench.harness.ask("stop")
+    assert time.monotonic() - started_at < LAST_REPORT_S + 2 * LATE_S
 
 
 def _breakers(bench: Bench) -> dict[str, str]:

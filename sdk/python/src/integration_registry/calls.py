@@ -99,10 +99,20 @@ class Gate(Protocol):
 
 
 def converse(
-    contract: Contract, asked: Asked, gate: Gate, *, clock: Callable[[], float], random: Random
+    contract: Contract,
+    asked: Asked,
+    gate: Gate,
+    *,
+    clock: Callable[[], float],
+    random: Random,
+    ends_at: float | None = None,
 ) -> Generator[Command, Result, Verdict]:
-    """Make the call. If the gate rejects the first attempt, its exception is raised."""
-    ends_at = clock() + contract.timeouts.total_ms / 1_000
+    """Make the call. If the gate rejects the first attempt, its exception is raised.
+
+    `ends_at` is the deadline of a call that has already started.
+    """
+    if ends_at is None:
+        ends_at = clock() + contract.timeouts.total_ms / 1_000
     attempts = retries = 0
     was_refreshed = False
     last: Answered | Failed | None = None

@@ -2,15 +2,19 @@
 
 import re
 from collections.abc import Callable, Mapping
+from contextlib import suppress
 from functools import lru_cache
 from importlib.util import find_spec
 from typing import Any
 
 import httpx
 
+from .call_state import CALL, CallState, get_origin
 from .certificates import context
+from .errors import NoSettings
 from .routes import AsyncRoutedTransport, RoutedTransport, Routes
-from .transport import VERDICT
+from .transport import Rules
+from .unusable_options import warn_of_option
 from .wire import DeadlineTransport
 
 OURS = {
@@ -59,11 +63,14 @@ def _chosen(options: dict[str, Any], transport: object) -> dict[str, Any]:
         raise TypeError(f"a client that obeys settings has no option {', '.join(sorted(unknown))}")
     stated = {name: options.pop(name) for name in OURS if name in options}
     chosen = {name: value for name, value in stated.items() if value is not None and value is not OURS[name]}
-    if transport is not None:
-        chosen.pop("trust_env", None)  # as in httpx, a custom transport decides about proxies itself
-        if unused := chosen.keys() - {"mounts"}:
-            names = ", ".join(f"{each}=" for each in sorted(unused))
-            raise ValueError(f"transport= makes its own connections: give {names} to that transport instead")
+    if transport is None:
+        return chosen
+    chosen.pop("trust_env", None)  # as in httpx, a custom transport decides about proxies itself
+    if "proxy" in chosen:
+        warn_of_option("transport= is not used, because proxy= makes the connections: give the proxy to that transport")
+    elif unused := chosen.keys() - {"mounts"}:
+        names = ", ".join(f"{name}=" for name in sorted(unused))
+        warn_of_option(f"transport= makes its own connections and ignores {names}: give them to that transport instead")
     return chosen
 
 
@@ -96,6 +103,22 @@ def _joined(endpoint: Callable[[], str], url: httpx.URL | str) -> httpx.URL | st
     return url if "?" in base or "#" in base else f"{base.removesuffix('/')}/{url.removeprefix('/')}"
 
 
+def _start_call(request: httpx.Request, endpoint: Callable[[], str], *, is_streamed: bool) -> CallState:
+    """Attach a new call to the request. Without an endpoint, the caller's own URL may receive the credentials."""
+    previous_call: CallState | None = request.extensions.get(CALL)  # as in `response.next_request`
+    origin = previous_call.origin if previous_call else get_origin(request.url)
+    with suppress(NoSettings):
+        origin = get_origin(_address(endpoint()))
+    call = CallState(origin, is_streamed=is_streamed)
+    request.extensions = {**request.extensions, CALL: call}
+    return call
+
+
+def _expects_redirects(options: Mapping[str, Any], *, default: bool) -> bool:
+    follows = options.get("follow_redirects")
+    return not follows if isinstance(follows, bool) else default
+
+
 class _Cookies(httpx.Cookies):
     """Skips responses without cookies, on which httpx otherwise spends a fifth of its time."""
 
@@ -107,8 +130,11 @@ class _Cookies(httpx.Cookies):
 class Client(httpx.Client):
     """An httpx.Client. Relative paths are resolved against the endpoint in the current settings."""
 
-    def __init__(self, endpoint: Callable[[], str], transport: httpx.BaseTransport, **options: Any) -> None:
-        self._endpoint = endpoint
+    def __init__(
+        self, endpoint: Callable[[], str], rules: Rules, transport: httpx.BaseTransport, **options: Any
+    ) -> None:
+        self._endpoint, self._rules = endpoint, rules
+        self._expects_redirects = options.get("follow_redirects") is False
         super().__init__(**{"timeout": None, **options}, transport=transport, trust_env=False)
         self._cookies = _Cookies(self.cookies.jar)
 
@@ -124,15 +150,22 @@ class Client(httpx.Client):
         return super().build_request(method, _joined(self._endpoint, url), **options)
 
     def send(self, request: httpx.Request, *, stream: bool = False, **options: Any) -> httpx.Response:
-        request.extensions = {**request.extensions, VERDICT: "stream" if stream else "whole"}
-        return super().send(request, stream=stream, **options)
+        call = _start_call(request, self._endpoint, is_streamed=stream)
+        call.expects_redirects = _expects_redirects(options, default=self._expects_redirects)
+        try:
+            return super().send(request, stream=stream, **options)
+        finally:
+            self._rules.observe(call)
 
 
 class AsyncClient(httpx.AsyncClient):
     """An httpx.AsyncClient. Relative paths are resolved against the endpoint in the current settings."""
 
-    def __init__(self, endpoint: Callable[[], str], transport: httpx.AsyncBaseTransport, **options: Any) -> None:
-        self._endpoint = endpoint
+    def __init__(
+        self, endpoint: Callable[[], str], rules: Rules, transport: httpx.AsyncBaseTransport, **options: Any
+    ) -> None:
+        self._endpoint, self._rules = endpoint, rules
+        self._expects_redirects = options.get("follow_redirects") is False
         super().__init__(**{"timeout": None, **options}, transport=transport, trust_env=False)
         self._cookies = _Cookies(self.cookies.jar)
 
@@ -148,5 +181,9 @@ class AsyncClient(httpx.AsyncClient):
         return super().build_request(method, _joined(self._endpoint, url), **options)
 
     async def send(self, request: httpx.Request, *, stream: bool = False, **options: Any) -> httpx.Response:
-        request.extensions = {**request.extensions, VERDICT: "stream" if stream else "whole"}
-        return await super().send(request, stream=stream, **options)
+        call = _start_call(request, self._endpoint, is_streamed=stream)
+        call.expects_redirects = _expects_redirects(options, default=self._expects_redirects)
+        try:
+            return await super().send(request, stream=stream, **options)
+        finally:
+            self._rules.observe(call)

@@ -4,7 +4,9 @@ import inspect
 import threading
 from collections.abc import Awaitable, Callable
 from typing import Protocol
+from weakref import WeakValueDictionary
 
+import anyio
 import anyio.to_thread
 import httpx
 
@@ -35,6 +37,8 @@ class BearerToken(forks.Forked):
 
     def begin_anew(self) -> None:
         self._lock = threading.Lock()
+        # An asynchronous lock works in one event loop only, so each thread has one while its tasks wait for a token.
+        self._task_locks: WeakValueDictionary[int, anyio.Lock] = WeakValueDictionary()
 
     def apply(self, request: httpx.Request) -> None:
         with self._lock:
@@ -58,10 +62,11 @@ class BearerToken(forks.Forked):
 
     async def _renew(self, refused: str | None) -> None:
         if not inspect.iscoroutinefunction(self._fetch):
-            return await anyio.to_thread.run_sync(self._renew_blocking, refused)
-        # Two tasks may both fetch a token; the later one is used. No lock is held during an await.
-        if self._value == refused:
-            self._value = self._header_of(await self._fetch())
+            return await anyio.to_thread.run_sync(self._renew_blocking, refused, abandon_on_cancel=True)
+        lock = self._task_locks.setdefault(threading.get_ident(), anyio.Lock())
+        async with lock:
+            if self._value == refused:
+                self._value = self._header_of(await self._fetch())
         return None
 
     def _renew_blocking(self, refused: str | None) -> None:
@@ -77,7 +82,7 @@ class BearerToken(forks.Forked):
 
     def _header_of(self, token: str) -> str:
         text = f"{self._scheme} {token.strip()}".strip()
-        if not (text.isascii() and text.isprintable()):
+        if not (text.isascii() and text.replace("\t", " ").isprintable()):
             # The error that httpx would raise contains the token.
             raise ValueError("the token holds a character that no header can carry")
         return text

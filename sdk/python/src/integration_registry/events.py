@@ -4,16 +4,21 @@ The event's id is inserted first, in the same transaction as the effect. Checkin
 many design documents suggest, is not safe: two workers can both find no id, and both run the effect. Here, the unique
 key decides. A second worker waits for the first one's transaction. It then finds the id, or runs the effect itself if
 that transaction was rolled back.
+
+An event with a source gets a second row, whose `consumer_group` names the group and the source. An id without any such
+row was stored without a source, and counts for every source. All SDKs use these rows in the same way.
 """
 
+import hashlib
 import re
 import sys
-from collections.abc import Awaitable, Callable
+from collections.abc import Awaitable, Callable, Iterator
 from contextlib import closing
 from datetime import UTC, datetime, timedelta
 from typing import Any, Literal
 
 Processed = Literal["done", "duplicate"]
+Statement = tuple[str, tuple[Any, ...]]
 TABLE = "processed_events"
 SCHEMA = """
 CREATE TABLE IF NOT EXISTS {table} (
@@ -43,12 +48,20 @@ def schema(table: str = TABLE) -> str:
 
 
 def process_once(
-    connection: Any, event_id: str, group: str, effect: Callable[[Any], object], *, table: str = TABLE
+    connection: Any,
+    event_id: str,
+    group: str,
+    effect: Callable[[Any], object],
+    *,
+    source: str | None = None,
+    table: str = TABLE,
 ) -> Processed:
     """Run `effect(cursor)` and store the event's id in the same transaction.
 
     Returns "done" after committing, or "duplicate" without running the effect if the id is already stored. Acknowledge
     the message in both cases. After an error, the transaction is rolled back and the error is raised.
+
+    `source` is the event's CloudEvents source: the same id from another source is another event.
 
     `connection` is a psycopg or sqlite3 connection. Other DB-API drivers work if they expose `autocommit` and the
     database supports ON CONFLICT DO NOTHING. With autocommit, a transaction is started explicitly.
@@ -56,19 +69,19 @@ def process_once(
     Raises RuntimeError if a transaction is already open, or if the effect ends the transaction or catches an error that
     aborted it.
     """
-    insert, values = _insert(connection, event_id, group, table)
+    claim = _Claim(connection, event_id, group, source, table)
     by_hand = _commits_by_itself(connection)
     cursor = connection.cursor()
     try:
         if by_hand:
             cursor.execute("BEGIN")
-        cursor.execute(insert, values)
-        done = _known(cursor.rowcount)
-        if done == "done":
+        for statement in claim.list_statements(cursor):
+            cursor.execute(*statement)
+        if claim.is_new:
             effect(cursor)
             _require_open(connection)
             with closing(connection.cursor()) as looking:
-                looking.execute(*_look(connection, event_id, group, table))
+                looking.execute(*claim.build_lookup())
                 _require_kept(looking.fetchone())
         _commit(connection, by_hand)
     except BaseException:
@@ -76,32 +89,38 @@ def process_once(
         raise
     finally:
         cursor.close()
-    return done
+    return "done" if claim.is_new else "duplicate"
 
 
 async def process_once_async(
-    connection: Any, event_id: str, group: str, effect: Callable[[Any], Awaitable[object]], *, table: str = TABLE
+    connection: Any,
+    event_id: str,
+    group: str,
+    effect: Callable[[Any], Awaitable[object]],
+    *,
+    source: str | None = None,
+    table: str = TABLE,
 ) -> Processed:
     """Do the same with an AsyncConnection of psycopg."""
-    insert, values = _insert(connection, event_id, group, table)
+    claim = _Claim(connection, event_id, group, source, table)
     by_hand = _commits_by_itself(connection)
     try:
         async with connection.cursor() as cursor:
             if by_hand:
                 await cursor.execute("BEGIN")
-            await cursor.execute(insert, values)
-            done = _known(cursor.rowcount)
-            if done == "done":
+            for statement in claim.list_statements(cursor):
+                await cursor.execute(*statement)
+            if claim.is_new:
                 await effect(cursor)
                 _require_open(connection)
                 async with connection.cursor() as looking:
-                    await looking.execute(*_look(connection, event_id, group, table))
+                    await looking.execute(*claim.build_lookup())
                     _require_kept(await looking.fetchone())
         await connection.commit()
     except BaseException:
         await connection.rollback()
         raise
-    return done
+    return "done" if claim.is_new else "duplicate"
 
 
 def forget(connection: Any, window: timedelta, *, table: str = TABLE) -> int:
@@ -124,28 +143,62 @@ def forget(connection: Any, window: timedelta, *, table: str = TABLE) -> int:
         cursor.close()
 
 
-def _insert(connection: Any, event_id: str, group: str, table: str) -> tuple[str, tuple[Any, ...]]:
-    if not event_id or not group:
-        raise ValueError("an event needs an id, and a consumer a group")
-    mark = _mark(connection)
-    _require_idle(connection)
-    statement = (
-        f"INSERT INTO {_safe(table)} (event_id, consumer_group, processed_at) "  # noqa: S608 - a checked name
-        f"VALUES ({mark}, {mark}, {mark}) ON CONFLICT DO NOTHING"
-    )
-    return statement, (event_id, group, _moment(datetime.now(UTC)))
+class _Claim:
+    """The statements that store an event's id, for synchronous and asynchronous connections."""
+
+    def __init__(self, connection: Any, event_id: str, group: str, source: str | None, table: str) -> None:
+        if not event_id or not group:
+            raise ValueError("an event needs an id, and a consumer a group")
+        self._mark = _mark(connection)
+        _require_idle(connection)
+        self._table = _safe(table)
+        self._event_id, self._group = event_id, group
+        self._source_prefix = f"source:{_hash(group)}:"
+        self._own_group = self._source_prefix + _hash(source) if source else group
+        self._now = _moment(datetime.now(UTC))
+        self.is_new = False
+
+    def list_statements(self, cursor: Any) -> Iterator[Statement]:
+        """Yield statements, each of which the caller runs on the cursor before the next. Sets `is_new`."""
+        yield self._build_insert(self._own_group)
+        self.is_new = _has_changed_row(cursor)
+        if not self.is_new or self._own_group == self._group:
+            return
+        yield self._build_insert(self._group)
+        if not _has_changed_row(cursor):
+            yield self._build_withdrawal()
+            self.is_new = not _has_changed_row(cursor)
+
+    def build_lookup(self) -> Statement:
+        return self._build(
+            "SELECT event_id FROM {table} WHERE event_id = ? AND consumer_group = ?", self._event_id, self._own_group
+        )
+
+    def _build_insert(self, group: str) -> Statement:
+        sql = "INSERT INTO {table} (event_id, consumer_group, processed_at) VALUES (?, ?, ?) ON CONFLICT DO NOTHING"
+        return self._build(sql, self._event_id, group, self._now)
+
+    def _build_withdrawal(self) -> Statement:
+        """Delete the source's row again, unless it was another source that stored the id."""
+        sql = (
+            "DELETE FROM {table} WHERE event_id = ? AND consumer_group = ? AND NOT EXISTS "
+            "(SELECT 1 FROM {table} WHERE event_id = ? AND consumer_group <> ? AND consumer_group LIKE ?)"
+        )
+        own_row = (self._event_id, self._own_group)
+        return self._build(sql, *own_row, *own_row, f"{self._source_prefix}%")
+
+    def _build(self, sql: str, *parameters: str) -> Statement:
+        return sql.format(table=self._table).replace("?", self._mark), parameters
 
 
-def _known(rows: int) -> Processed:
-    if rows not in (0, 1):
+def _hash(text: str) -> str:
+    return hashlib.sha256(text.encode()).hexdigest()[:32]
+
+
+def _has_changed_row(cursor: Any) -> bool:
+    if cursor.rowcount not in (0, 1):
         raise TypeError("the driver does not say whether the id was new; in a pipeline none can: use it outside")
-    return "done" if rows else "duplicate"
-
-
-def _look(connection: Any, event_id: str, group: str, table: str) -> tuple[str, tuple[Any, ...]]:
-    mark = _mark(connection)
-    statement = f"SELECT event_id FROM {_safe(table)} WHERE event_id = {mark} AND consumer_group = {mark}"  # noqa: S608 - a checked name
-    return statement, (event_id, group)
+    return bool(cursor.rowcount)
 
 
 def _require_open(connection: Any) -> None:

@@ -100,6 +100,12 @@ class Follower:
         except Refused as refused:
             log.warning("%s: the %s settings are not used: %s", self.integration, source, refused.reason)
 
+    def give_up(self, problem: str) -> None:
+        """Note why the registry will never be asked, so that nobody waits for its answer."""
+        self.problem = problem
+        self.answered.set()
+        self.ready.set()
+
     def begin_anew(self, instance: str) -> None:
         """Reset the locks and events in a forked process, where the threads that may have held them do not exist."""
         self._lock, self._turning = threading.Lock(), threading.Lock()

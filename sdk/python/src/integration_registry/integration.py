@@ -1,7 +1,9 @@
 """One integration: its current settings, and the clients and consumers that follow them."""
 
 import itertools
+import logging
 import threading
+import time
 from collections import deque
 from collections.abc import Callable
 from datetime import UTC, datetime, timedelta
@@ -10,7 +12,8 @@ from typing import TYPE_CHECKING, Any
 import httpx
 
 from .acceptance import Held
-from .calls import Answered, Verdict
+from .call_state import CallState
+from .calls import Answered
 from .client import AsyncClient, Client, async_connections, connections
 from .credentials import Credentials
 from .errors import NoSettings
@@ -26,6 +29,8 @@ if TYPE_CHECKING:
     from .registry import Registry
 
 MOST_RESOLVED, MOST_TOLD, DIGITS = 10_000, 1_000, 15
+
+log = logging.getLogger("integration_registry")
 
 
 class Outlet:
@@ -54,14 +59,29 @@ class Outlet:
         where = self.integration.settings.environment or "this environment"
         raise NoSettings(f"{self.name} has no address in {where}; pass base_url=, or state one in the design record")
 
-    def observe(self, verdict: Verdict | None, seconds: float) -> None:
-        if verdict is None:
-            self.stats.note("not_sent", failed=True, seconds=seconds)
-        elif isinstance(verdict.result, Answered):
-            status = verdict.result.status
-            self.stats.note(str(status), failed=status >= 500 or status == 429, seconds=seconds)
-        else:
-            self.stats.note(verdict.result.problem, failed=True, seconds=seconds)
+    def observe(self, call: CallState) -> None:
+        """Count a call that has ended."""
+        if call.contract is None:
+            return
+        if call.is_rejected:
+            self.line.count_rejection()
+        if call.last_result is None:
+            self.stats.note("not_sent", failed=True, seconds=None)
+            return
+        failed = call.has_failed
+        self.line.count_call(failed=failed)
+        outcome = str(call.last_result.status) if isinstance(call.last_result, Answered) else call.last_result.problem
+        self.stats.note(outcome, failed=failed or outcome == "429", seconds=time.monotonic() - call.started_at)
+        if call.has_unexpected_redirect:
+            log.warning("%s answered %s, and the redirect was not followed: the call has failed", self.name, outcome)
+
+    def report_counters(self, *, latency: bool, attempts: bool) -> dict[str, Any]:
+        counters: dict[str, Any] = self.line.counters()
+        if not attempts:
+            del counters["attempts"], counters["failed_attempts"]
+        if latency:
+            counters["latency"] = self.stats.latency()
+        return counters
 
 
 class Integration:
@@ -131,7 +151,7 @@ class Integration:
         outlet = self.outlet(contract)
         inner = connections(options, transport)
         obeying = PolicyTransport(outlet, credentials=credentials, inner=inner, quoted_keys=quoted_keys)
-        return Client(_address(outlet, base_url), obeying, **options)
+        return Client(_address(outlet, base_url), outlet, obeying, **options)
 
     def async_http(
         self,
@@ -147,7 +167,7 @@ class Integration:
         outlet = self.outlet(contract)
         inner = async_connections(options, transport)
         obeying = AsyncPolicyTransport(outlet, credentials=credentials, inner=inner, quoted_keys=quoted_keys)
-        return AsyncClient(_address(outlet, base_url), obeying, **options)
+        return AsyncClient(_address(outlet, base_url), outlet, obeying, **options)
 
     def topic(self, name: str) -> Topic:
         """Return the settings of a topic: its dead letters, ordering and deduplication window. Raises NoSettings."""
@@ -210,8 +230,8 @@ class Integration:
         """Whether the registry serves this integration to the token. It accepts no reports about others."""
         return self._follower.last_answer_at is not None
 
-    def report(self, *, latency: bool = False) -> dict[str, Any]:
-        """Return this integration's part of the report to the registry. Older registries refuse `latency`."""
+    def report(self, *, latency: bool = False, attempts: bool = False) -> dict[str, Any]:
+        """Return this integration's part of the report. Older registries refuse `latency` and `attempts`."""
         follower, now = self._follower, datetime.now(UTC)
         held = follower.held
         obeyed = held.settings if held and held.settings.release else None
@@ -228,8 +248,7 @@ class Integration:
             "refused": follower.refusal and {"release": follower.refusal.release, "reason": follower.refusal.reason},
             "breakers": breakers,
             "counters": {
-                each.name: each.line.counters() | ({"latency": each.stats.latency()} if latency else {})
-                for each in self.outlets()
+                outlet.name: outlet.report_counters(latency=latency, attempts=attempts) for outlet in self.outlets()
             },
         }
 

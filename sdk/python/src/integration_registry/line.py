@@ -15,10 +15,12 @@ from .settings import Contract
 
 @dataclass(slots=True)
 class Counters:
-    """Totals since the process started."""
+    """Totals since the process started. A call counts once, with the outcome that its caller got."""
 
     calls: int = 0
     failures: int = 0
+    attempts: int = 0
+    failed_attempts: int = 0
     retries: int = 0
     rejected: int = 0
     timeouts: int = 0
@@ -49,17 +51,15 @@ class Line:
     def _admit(self, contract: Contract, now: float, *, is_first: bool) -> Permit | Wait | Exception:
         permit = self._breaker.admit(contract.breaker, now)
         if permit is None:
-            self._counters.rejected += is_first
             return CircuitOpen(self.name, self._breaker.opens_again_in(contract.breaker, now))
         full = self._limiter.take(contract.limits, now)
         if full is None:
-            self._counters.calls += 1
+            self._counters.attempts += 1
             self._counters.retries += not is_first
             return permit
         self._breaker.record(permit, None, contract.breaker, now)
         if full.limit.action == "wait":
             return Wait(full.room_in_s, full.limit.name)
-        self._counters.rejected += is_first
         return LimitReached(self.name, full.limit.name, full.limit.action, full.room_in_s)
 
     def leave(self, permit: Permit, contract: Contract, result: Answered | Failed | None) -> None:
@@ -70,10 +70,19 @@ class Line:
             before = self._breaker.last_state
             self._breaker.record(permit, failed, contract.breaker, now)
             after, _ = self._breaker.state(contract.breaker, now)
-            self._counters.failures += bool(failed)
+            self._counters.failed_attempts += bool(failed)
             self._counters.timeouts += isinstance(result, Failed) and result.problem == "timeout"
         if before != after:
             self._changed()
+
+    def count_call(self, *, failed: bool) -> None:
+        with self._lock:
+            self._counters.calls += 1
+            self._counters.failures += failed
+
+    def count_rejection(self) -> None:
+        with self._lock:
+            self._counters.rejected += 1
 
     def breaker(self, contract: Contract) -> tuple[State, float]:
         """Return the state of the circuit breaker under these settings, and its duration in seconds."""

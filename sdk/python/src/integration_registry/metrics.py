@@ -2,12 +2,22 @@
 
 import re
 from collections.abc import Callable, Iterator
+from dataclasses import dataclass
 
 from prometheus_client.core import CounterMetricFamily, GaugeMetricFamily, HistogramMetricFamily, Metric
 from prometheus_client.registry import Collector as Base
 
 from .registry import Integration, Outlet, Registry
 from .stats import BUCKETS_MS
+
+
+@dataclass(frozen=True, slots=True)
+class _Watch:
+    metric: str
+    help: str
+    integration: str
+    topic: str
+    read: Callable[[], float]
 
 
 class Collector(Base):
@@ -22,15 +32,22 @@ class Collector(Base):
 
     def __init__(self, registry: Registry) -> None:
         self._registry = registry
-        self._gauges: list[tuple[str, str, str, Callable[[], float]]] = []
+        self._watches: list[_Watch] = []
 
-    def watch_lag(self, integration: str, topic: str, read: Callable[[], float]) -> None:
-        """Add a metric for the number of unprocessed messages in a topic for this consumer, which `read` returns."""
-        self._gauges.append((f"{prefix(integration)}_consumer_lag", "Messages that wait.", topic, read))
+    def watch_lag(self, integration: str, topic: str, read: Callable[[], float], *, metric: str | None = None) -> None:
+        """Add a metric for the number of unprocessed messages in a topic for this consumer, which `read` returns.
 
-    def watch_dead_letters(self, integration: str, topic: str, read: Callable[[], float]) -> None:
-        """Add a metric for the number of messages in a dead-letter queue. `read` returns it."""
-        self._gauges.append((f"{prefix(integration)}_dlq_depth", "Messages in the dead-letter queue.", topic, read))
+        Alerts read the metric by its name in the design record. Pass it as `metric` if it isn't the default one.
+        """
+        name = metric or f"{prefix(integration)}_consumer_lag"
+        self._watches.append(_Watch(name, "Messages that wait.", integration, topic, read))
+
+    def watch_dead_letters(
+        self, integration: str, topic: str, read: Callable[[], float], *, metric: str | None = None
+    ) -> None:
+        """Add a metric for the number of messages in a dead-letter queue, in the same way."""
+        name = metric or f"{prefix(integration)}_dlq_depth"
+        self._watches.append(_Watch(name, "Messages in the dead-letter queue.", integration, topic, read))
 
     def describe(self) -> Iterator[Metric]:
         return iter(())
@@ -43,10 +60,19 @@ class Collector(Base):
 
     def _watched(self) -> Iterator[Metric]:
         families: dict[str, GaugeMetricFamily] = {}
-        for name, told, topic, read in self._gauges:
-            family = families.setdefault(name, GaugeMetricFamily(name, told, labels=["topic"]))
-            family.add_metric([topic], read())
+        labels = ["integration", "environment", "topic"]
+        environment = self._find_environment()
+        for watch in self._watches:
+            family = families.setdefault(watch.metric, GaugeMetricFamily(watch.metric, watch.help, labels=labels))
+            family.add_metric([watch.integration, environment, watch.topic], watch.read())
         yield from families.values()
+
+    def _find_environment(self) -> str:
+        """Return the token's environment, which all releases share. Empty until one has arrived."""
+        for integration in self._registry.integrations():
+            if integration.held and integration.settings.environment:
+                return integration.settings.environment
+        return ""
 
     def _settings(self) -> Iterator[Metric]:
         release = GaugeMetricFamily(

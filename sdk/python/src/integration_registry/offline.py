@@ -4,13 +4,12 @@ from collections.abc import Mapping
 from dataclasses import replace
 from typing import Any
 
-import httpx
-
 from .acceptance import Held
 from .integration import Integration
 from .listeners import Listeners
 from .registry import Registry
 from .settings import parse_defaults
+from .unusable_options import NoNetwork
 
 
 class OfflineRegistry(Registry):
@@ -20,7 +19,7 @@ class OfflineRegistry(Registry):
     """
 
     def __init__(self, settings: Mapping[str, Mapping[str, Any]]) -> None:
-        super().__init__("http://offline.invalid", "offline", defaults=settings, report=False, transport=_Nowhere())
+        super().__init__("http://offline.invalid", "offline", defaults=settings, report=False, transport=NoNetwork())
 
     def integration(self, name: str, *, wait_s: float = 0.0) -> Integration:
         """Return the integration without waiting. If it has no settings, reading them raises NoSettings."""
@@ -41,8 +40,3 @@ class OfflineRegistry(Registry):
 
     def _listeners(self, name: str) -> Listeners:
         return Listeners(name, at_once=True)
-
-
-class _Nowhere(httpx.BaseTransport):
-    def handle_request(self, request: httpx.Request) -> httpx.Response:
-        raise httpx.ConnectError("this registry is offline", request=request)

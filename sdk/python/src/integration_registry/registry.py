@@ -27,6 +27,7 @@ from .routes import Proxied
 from .settings import parse_defaults
 from .store import Store, read_kept
 from .tokens import Token, TokenSource
+from .unusable_options import NoNetwork, check_access
 from .version import SDK
 
 __all__ = ["Integration", "NoSettings", "Outlet", "Registry"]
@@ -35,6 +36,9 @@ log = logging.getLogger("integration_registry")
 REPORT_S = 30.0
 # The seconds to wait before a report, so that several changes are reported together.
 GATHER_S = 0.2
+LAST_REPORT_S = 2.0
+"""How long `close` waits for the registry to take the last report."""
+MAX_NAME_LENGTH = 200
 STREAM_WELL_S = 20.0
 TOKEN_LOOK_S = 10.0
 """How often, in seconds, to check the token's file for a new token after the old one was refused."""
@@ -50,7 +54,7 @@ class Registry(forks.Forked):
     def __init__(
         self,
         url: str,
-        token: TokenSource,
+        token: TokenSource | None,
         *,
         cache_dir: str | Path | None = None,
         bootstrap_dir: str | Path | None = None,
@@ -66,13 +70,16 @@ class Registry(forks.Forked):
         random: Random | None = None,
         transport: httpx.BaseTransport | None = None,
     ) -> None:
-        self.instance = (instance or f"{socket.gethostname()}-{os.getpid()}-{secrets.token_hex(3)}")[:200]
+        self._instance_option = instance
+        self.instance = instance[:MAX_NAME_LENGTH] if instance else _name_process(socket.gethostname())
         self.started_at = datetime.now(UTC)
         self._defaults = {name: parse_defaults(name, document) for name, document in (defaults or {}).items()}
         self._bootstrap = Store(Path(bootstrap_dir)) if bootstrap_dir is not None else None
         self._store = Store(Path(cache_dir)) if cache_dir is not None else None
-        connect = connecting(url, transport, proxy=proxy, verify=verify, cert=cert, trust_env=trust_env)
-        self._remote = Remote(url, Token(token), SDK, connect)
+        access = check_access(url, token, has_transport=transport is not None)
+        self._access_problem = access.problem
+        connect = connecting(access.url, transport, proxy=proxy, verify=verify, cert=cert, trust_env=trust_env)
+        self._remote = Remote(access.url, Token(access.token), SDK, NoNetwork if access.problem else connect)
         self._keys = Keys(public_keys, self._remote)
         self._clock, self._random = clock, random or SystemRandom()  # differs between forked processes
         self._reports = report
@@ -109,7 +116,7 @@ class Registry(forks.Forked):
 
     def start(self) -> None:
         """Start the threads, unless they are running."""
-        if self._threads or self._stop.is_set():
+        if self._threads or self._stop.is_set() or self._access_problem:
             return
         with self._lock:
             if not self._threads and self._integrations:
@@ -121,13 +128,16 @@ class Registry(forks.Forked):
                     each.start()
 
     def close(self) -> None:
-        """Stop updating the settings. Clients continue with the current ones."""
+        """Send a last report within two seconds, and stop updating the settings. Clients keep the current ones."""
         self._stop.set()
-        for each in (self._wake, self._tell, self._ring):
-            each.set()
+        for event in (self._wake, self._tell, self._ring):
+            event.set()
+        if self._reports and self._threads:
+            self._threads[-1].join(timeout=LAST_REPORT_S)
         self._remote.close()
+        ends_at = time.monotonic() + 1
         for thread in self._threads:
-            thread.join(timeout=1)
+            thread.join(timeout=max(0.0, ends_at - time.monotonic()))
 
     def __enter__(self) -> Self:
         return self
@@ -141,12 +151,15 @@ class Registry(forks.Forked):
 
     def report_document(self) -> dict[str, Any]:
         """Return the report about this process."""
-        latency = self._remote.takes_latency
+        latency, attempts = self._remote.takes_latency, self._remote.takes_attempts
+        integrations = [integration for integration in self.integrations() if integration.is_served]
         return {
             "instance": self.instance,
             "sdk": SDK,
             "started_at": iso(self.started_at),
-            "integrations": {each.name: each.report(latency=latency) for each in self.integrations() if each.is_served},
+            "integrations": {
+                integration.name: integration.report(latency=latency, attempts=attempts) for integration in integrations
+            },
         }
 
     def turn(self) -> float:
@@ -172,7 +185,7 @@ class Registry(forks.Forked):
         if was_closed:
             self._stop.set()
         self._begin()
-        self.instance = f"{socket.gethostname()}-{os.getpid()}-{secrets.token_hex(3)}"[:200]
+        self.instance = _name_process(self._instance_option or socket.gethostname())
         self.started_at = datetime.now(UTC)
         for follower in self._followers.values():
             follower.begin_anew(self.instance)
@@ -218,6 +231,8 @@ class Registry(forks.Forked):
             replaced=replaced,
             instance=self.instance,
         )
+        if self._access_problem:
+            follower.give_up(self._access_problem)
         if self._bootstrap and (kept := read_kept(self._bootstrap.path(name))):
             follower.take_kept(kept, "bootstrap")
         if self._store and (kept := self._store.load(name)):
@@ -308,9 +323,7 @@ class Registry(forks.Forked):
                 continue
             retry_after_s = None
             try:
-                every_s = self._remote.report(self.report_document())
-                for each in self.integrations():
-                    each.tell_resolved(self._remote)
+                every_s = self._send_report()
                 backoff.succeeded()
                 continue
             except Away as problem:
@@ -322,3 +335,30 @@ class Registry(forks.Forked):
                 log.exception("the report could not be made")
             self._tell.set()  # repeat what the registry did not receive
             self._stop.wait(backoff.failed(retry_after_s))
+        self._send_last_report()
+
+    def _send_report(self) -> float:
+        """Return the seconds until the next report."""
+        every_s = self._remote.report(self.report_document())
+        for integration in self.integrations():
+            integration.tell_resolved(self._remote)
+        return every_s
+
+    def _send_last_report(self) -> None:
+        if not any(integration.is_served for integration in self.integrations()):
+            return
+        remote = self._remote
+        optional_fields = (remote.takes_latency, remote.takes_attempts)
+        try:
+            self._send_report()
+            # A short job only learns from this answer which fields the registry accepts.
+            if (remote.takes_latency, remote.takes_attempts) != optional_fields:
+                self._send_report()
+        except Exception as problem:
+            log.warning("the last report was not taken, so the latest calls are not counted: %s", problem)
+
+
+def _name_process(prefix: str) -> str:
+    """Return a name that no other process has. The registry keeps one set of counters for each name."""
+    suffix = f"-{os.getpid()}-{secrets.token_hex(3)}"
+    return prefix[: MAX_NAME_LENGTH - len(suffix)] + suffix

@@ -80,6 +80,8 @@ class Remote(forks.Forked):
         """The seconds that the registry asks this client to wait before it opens the stream again."""
         self.takes_latency = False
         """Whether the registry accepts the duration of calls in reports. Older ones refuse the whole report."""
+        self.takes_attempts = False
+        """The same for the number of attempts."""
         # No compression, because proxies that compress responses remove or change the ETag.
         self._headers = {"User-Agent": user_agent, "Accept": "application/json", "Accept-Encoding": "identity"}
         self.begin_anew()
@@ -174,12 +176,13 @@ class Remote(forks.Forked):
     def report(self, document: Mapping[str, Any]) -> float:
         """Send a report, and return the seconds until the next one."""
         response = self._post("api/v1/instances", document)
-        self.takes_latency = False
+        self.takes_latency = self.takes_attempts = False
         if response.status_code != 200:
             raise Away(f"{response.status_code} to a report: {response.text[:300]}")
         try:
             answer = read_object(response.content)
             self.takes_latency = answer.get("latency_buckets_ms") == list(BUCKETS_MS)
+            self.takes_attempts = answer.get("accepts_attempts") is True
             return min(max(float(answer["report_every_seconds"]), 1.0), 3_600.0)
         except (Unusable, KeyError, TypeError, ValueError):
             return 30.0

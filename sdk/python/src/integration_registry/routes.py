@@ -15,7 +15,7 @@ class Pattern:
     """The pattern for a mounted transport: `all://`, `https://`, `all://*.example.com`, `http://example.com:8080`."""
 
     def __init__(self, text: str) -> None:
-        if "://" not in text:
+        if text and ":" not in text:
             raise ValueError(f"{text!r} is no place to mount a transport at; write 'https://' or 'all://example.com'")
         url = httpx.URL(text)
         self._scheme = "" if url.scheme == "all" else url.scheme
@@ -51,7 +51,7 @@ class Routes(Generic[T]):
         trust_env: bool = False,
     ) -> None:
         self._make, self._trust_env = make, trust_env and proxy is None
-        self._usual = make(as_proxy(proxy)) if usual is None else usual
+        self._usual = usual if usual is not None and proxy is None else make(as_proxy(proxy))
         mounted = [(Pattern(text), transport) for text, transport in (mounts or {}).items()]
         self._mounts = sorted(mounted, key=lambda each: each[0].order)
         self._proxies: dict[str, T] = {}

@@ -34,13 +34,17 @@ class Stats:
         self._sum_ms = 0.0
         self._seconds: deque[list[int]] = deque()
 
-    def note(self, outcome: str, *, failed: bool, seconds: float) -> None:
-        """Record the end of a call. `outcome` is its status, or the reason for not having one."""
+    def note(self, outcome: str, *, failed: bool, seconds: float | None) -> None:
+        """Record the end of a call. `outcome` is its status, or the reason for not having one.
+
+        `seconds` is None for a call that was rejected or cancelled, whose duration says nothing about the provider.
+        """
         now = int(self._clock())
         with self._lock:
             self._outcomes[outcome] += 1
-            self._buckets[bisect_left(BUCKETS_MS, seconds * 1_000)] += 1
-            self._sum_ms += seconds * 1_000
+            if seconds is not None:
+                self._buckets[bisect_left(BUCKETS_MS, seconds * 1_000)] += 1
+                self._sum_ms += seconds * 1_000
             if self._seconds and self._seconds[-1][0] == now:
                 self._seconds[-1][1] += 1
                 self._seconds[-1][2] += failed

@@ -2,7 +2,8 @@
 
 import logging
 import time
-from collections.abc import AsyncIterator, Callable, Iterator
+from collections.abc import AsyncIterator, Callable, Generator, Iterator
+from contextlib import closing, contextmanager
 from dataclasses import dataclass
 from datetime import UTC, datetime
 from random import SystemRandom
@@ -12,17 +13,18 @@ import anyio
 import httpx
 
 from . import retry_after, spans
+from .call_state import CALL, CallState, get_origin
 from .calls import SAFE, Answered, Asked, Command, Failed, Problem, Refresh, Result, Send, Verdict, Wait, converse
 from .certificates import trusted
 from .credentials import Credentials
-from .errors import OutOfTime
+from .errors import CircuitOpen, LimitReached, OutOfTime
 from .line import Line
 from .settings import Contract, Tracing
 from .trace import new_uuid
 from .wire import DeadlineTransport, ending_at
 
 VERDICT = "integration_registry"
-"""The key in `extensions`: in a response for the verdict, and in a request for whether its body is streamed."""
+"""The key of the verdict in a response's `extensions`."""
 
 log = logging.getLogger("integration_registry")
 
@@ -34,13 +36,15 @@ class Rules(Protocol):
     def line(self) -> Line: ...
     def contract(self) -> Contract: ...
     def tracing(self) -> Tracing: ...
-    def observe(self, verdict: Verdict | None, seconds: float) -> None: ...
+    def observe(self, call: CallState) -> None: ...
 
 
 @dataclass(slots=True)
 class Attempt:
     """The result of the last attempt: a response or an error."""
 
+    request: httpx.Request | None = None
+    """What was sent: a copy of the caller's request, with credentials and time limits."""
     response: httpx.Response | None = None
     problem: httpx.TransportError | None = None
 
@@ -56,24 +60,69 @@ class Attempt:
 class _Common:
     def __init__(self, rules: Rules, credentials: Credentials | None, quoted_keys: bool) -> None:
         self._rules, self._credentials = rules, credentials
+        self._has_warned_of_origin = False
         self._key = '"{}"' if quoted_keys else "{}"
         self._random = SystemRandom()  # random also in forked processes, so that they do not wait for the same times
 
-    def _prepare(self, request: httpx.Request, contract: Contract) -> Asked:
+    @contextmanager
+    def _join_call(self, request: httpx.Request) -> Iterator[tuple[CallState, Contract]]:
+        """Yield the call that a request belongs to. One that an httpx.Auth has built is a call of its own."""
+        client_call: CallState | None = request.extensions.get(CALL)
+        call = client_call or CallState(get_origin(httpx.URL(self._rules.contract().endpoint or request.url)))
+        call.contract = call.contract or self._rules.contract()
+        call.last_result, call.is_redirected = None, False
+        try:
+            yield call, call.contract
+        finally:
+            if client_call is None:
+                self._rules.observe(call)
+
+    def _select_credentials(self, request: httpx.Request, call: CallState) -> Credentials | None:
+        if self._credentials is None or get_origin(request.url) == call.origin:
+            return self._credentials
+        if not self._has_warned_of_origin:
+            self._has_warned_of_origin = True
+            host = request.url.netloc.decode("ascii")
+            log.warning("%s: %s is not the endpoint's origin and gets no credentials", self._rules.line.name, host)
+        return None
+
+    def _converse(
+        self, request: httpx.Request, call: CallState, contract: Contract
+    ) -> Generator[Command, Result, Verdict]:
+        can_refresh = self._select_credentials(request, call) is not None
+        properties = self._prepare(request, contract, can_refresh=can_refresh)
+        try:
+            return (
+                yield from converse(
+                    contract,
+                    properties,
+                    self._rules.line,
+                    clock=time.monotonic,
+                    random=self._random,
+                    ends_at=call.ends_at,
+                )
+            )
+        except (CircuitOpen, LimitReached, TimeoutError):
+            call.is_rejected = True
+            raise
+
+    def _prepare(self, request: httpx.Request, contract: Contract, *, can_refresh: bool) -> Asked:
         header = contract.idempotency_header
         has_key = False
         if header and contract.idempotent is not False and request.method not in SAFE:
             if header not in request.headers:
                 request.headers[header] = self._key.format(new_uuid())
             has_key = bool(request.headers[header])
-        return Asked(request.method, has_key, can_refresh=self._credentials is not None)
+        return Asked(request.method, has_key, can_refresh=can_refresh)
 
-    def _finish(self, verdict: Verdict, attempt: Attempt, contract: Contract) -> httpx.Response:
+    def _finish(self, verdict: Verdict, attempt: Attempt, call: CallState, contract: Contract) -> httpx.Response:
+        call.last_result = verdict.result
         _tell(verdict, contract)
         if attempt.response is None:
             assert attempt.problem
             attempt.problem.add_note(f"{contract.name}: {verdict.attempts} attempts; stopped by: {verdict.stopped_by}")
             raise attempt.problem
+        call.is_redirected = attempt.response.has_redirect_location and attempt.response.status_code != 303
         attempt.response.extensions[VERDICT] = verdict
         return attempt.response
 
@@ -95,41 +144,37 @@ class PolicyTransport(_Common, httpx.BaseTransport):
         self._sleep = sleep
 
     def handle_request(self, request: httpx.Request) -> httpx.Response:
-        contract, began = self._rules.contract(), time.monotonic()
-        with spans.calling(contract.name, request, self._rules.tracing(), self._random) as span:
-            asked = self._prepare(request, contract)
+        with (
+            self._join_call(request) as (call, contract),
+            spans.calling(contract.name, request, self._rules.tracing(), self._random) as span,
+            closing(self._converse(request, call, contract)) as commands,
+        ):
             request.read()
-            talk = converse(contract, asked, self._rules.line, clock=time.monotonic, random=self._random)
-            attempt, verdict = Attempt(), None
+            attempt = Attempt()
             try:
-                command = next(talk)
+                command = next(commands)
                 while True:
-                    command = talk.send(self._do(command, request, attempt))
+                    command = commands.send(self._do(command, request, attempt, call))
             except StopIteration as end:
-                verdict = end.value
-            finally:
-                talk.close()
-                self._rules.observe(verdict, time.monotonic() - began)
-            assert verdict
+                verdict: Verdict = end.value
             spans.tell(span, verdict)
-            return self._finish(verdict, attempt, contract)
+            return self._finish(verdict, attempt, call, contract)
 
-    def _do(self, command: Command, request: httpx.Request, attempt: Attempt) -> Result:
+    def _do(self, command: Command, request: httpx.Request, attempt: Attempt, call: CallState) -> Result:
         if isinstance(command, Send):
             _drop(attempt)
-            self._send(command, request, attempt)
+            attempt.request = _copy_request(request, command)
+            if credentials := self._select_credentials(request, call):
+                credentials.apply(attempt.request)
+            self._send(command, attempt.request, attempt, streamed=call.is_streamed)
             return attempt.result()
         if isinstance(command, Wait):
             self._sleep(command.seconds)
             return None
-        assert isinstance(command, Refresh) and self._credentials
-        return self._credentials.refresh(request)
+        assert isinstance(command, Refresh) and self._credentials and attempt.request
+        return self._credentials.refresh(attempt.request)
 
-    def _send(self, command: Send, request: httpx.Request, attempt: Attempt) -> None:
-        if self._credentials:
-            self._credentials.apply(request)
-        streamed = request.extensions.get(VERDICT) == "stream"
-        request.extensions = {**request.extensions, "timeout": _timeouts(command, request)}
+    def _send(self, command: Send, request: httpx.Request, attempt: Attempt, *, streamed: bool) -> None:
         try:
             with ending_at(command.ends_at):
                 response = self._inner.handle_request(request)
@@ -164,41 +209,39 @@ class AsyncPolicyTransport(_Common, httpx.AsyncBaseTransport):
         self._inner = inner or httpx.AsyncHTTPTransport(verify=trusted())
 
     async def handle_async_request(self, request: httpx.Request) -> httpx.Response:
-        contract, began = self._rules.contract(), time.monotonic()
-        with spans.calling(contract.name, request, self._rules.tracing(), self._random) as span:
-            asked = self._prepare(request, contract)
+        with (
+            self._join_call(request) as (call, contract),
+            spans.calling(contract.name, request, self._rules.tracing(), self._random) as span,
+            closing(self._converse(request, call, contract)) as commands,
+        ):
             await request.aread()
-            talk = converse(contract, asked, self._rules.line, clock=time.monotonic, random=self._random)
-            attempt, verdict = Attempt(), None
+            attempt = Attempt()
             try:
-                command = next(talk)
+                command = next(commands)
                 while True:
-                    command = talk.send(await self._do(command, request, attempt))
+                    command = commands.send(await self._do(command, request, attempt, call))
             except StopIteration as end:
-                verdict = end.value
-            finally:
-                talk.close()
-                self._rules.observe(verdict, time.monotonic() - began)
-            assert verdict
+                verdict: Verdict = end.value
             spans.tell(span, verdict)
-            return self._finish(verdict, attempt, contract)
+            return self._finish(verdict, attempt, call, contract)
 
-    async def _do(self, command: Command, request: httpx.Request, attempt: Attempt) -> Result:
+    async def _do(self, command: Command, request: httpx.Request, attempt: Attempt, call: CallState) -> Result:
         if isinstance(command, Send):
             await _drop_async(attempt)
-            await self._send(command, request, attempt)
+            attempt.request = _copy_request(request, command)
+            if credentials := self._select_credentials(request, call):
+                with _limit_credentials_time(call):
+                    await credentials.apply_async(attempt.request)
+            await self._send(command, attempt.request, attempt, streamed=call.is_streamed)
             return attempt.result()
         if isinstance(command, Wait):
             await anyio.sleep(command.seconds)
             return None
-        assert isinstance(command, Refresh) and self._credentials
-        return await self._credentials.refresh_async(request)
+        assert isinstance(command, Refresh) and self._credentials and attempt.request
+        with _limit_credentials_time(call):
+            return await self._credentials.refresh_async(attempt.request)
 
-    async def _send(self, command: Send, request: httpx.Request, attempt: Attempt) -> None:
-        if self._credentials:
-            await self._credentials.apply_async(request)
-        streamed = request.extensions.get(VERDICT) == "stream"
-        request.extensions = {**request.extensions, "timeout": _timeouts(command, request)}
+    async def _send(self, command: Send, request: httpx.Request, attempt: Attempt, *, streamed: bool) -> None:
         try:
             with anyio.fail_after(max(0.0, command.ends_at - time.monotonic())):
                 response = await self._inner.handle_async_request(request)
@@ -264,6 +307,32 @@ class _AsyncDeadline(httpx.AsyncByteStream):
 
     async def aclose(self) -> None:
         await self._stream.aclose()
+
+
+@contextmanager
+def _limit_credentials_time(call: CallState) -> Iterator[None]:
+    with anyio.move_on_after(call.ends_at - time.monotonic()):
+        yield
+        return
+    call.last_result = Failed("timeout")
+    raise OutOfTime("the credentials didn't arrive within the total time of the call")
+
+
+def _copy_request(request: httpx.Request, command: Send) -> httpx.Request:
+    """Return the request for one attempt.
+
+    httpx builds redirects from the caller's request, so that one must hold neither credentials nor an attempt's limits.
+    """
+    extensions = {**request.extensions, "timeout": _timeouts(command, request)}
+    copy = httpx.Request(
+        request.method,
+        request.url,
+        headers=request.headers,
+        stream=httpx.ByteStream(request.content),
+        extensions=extensions,
+    )
+    copy.read()
+    return copy
 
 
 def _parts(response: httpx.Response, ends_at: float) -> Iterator[bytes]:

@@ -3,15 +3,22 @@ package integrationregistry;
 import java.net.http.HttpHeaders;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.ZoneOffset;
 import java.time.ZonedDateTime;
 import java.time.format.DateTimeFormatter;
 import java.time.format.DateTimeParseException;
+import java.util.List;
+import java.util.Locale;
 import java.util.Optional;
 import java.util.concurrent.ThreadLocalRandom;
 
 /** Delays after consecutive failures, with full jitter. The maximum grows from 2 to 8, 32 and 60 seconds. */
 final class Backoff {
   static final long MAX_REQUESTED_MS = 3_600_000;
+  private static final List<DateTimeFormatter> DATE_FORMS = List.of(
+      DateTimeFormatter.RFC_1123_DATE_TIME,
+      DateTimeFormatter.ofPattern("EEEE, dd-MMM-yy HH:mm:ss 'GMT'", Locale.US).withZone(ZoneOffset.UTC),
+      DateTimeFormatter.ofPattern("EEE MMM d HH:mm:ss yyyy", Locale.US).withZone(ZoneOffset.UTC));
   private long ceilingMs;
 
   long nextMs(long requestedMs) {
@@ -37,12 +44,19 @@ final class Backoff {
       if (text.matches("\\d{1,10}")) {
         return Long.parseLong(text) * 1_000;
       }
-      try {
-        Instant until = ZonedDateTime.parse(text, DateTimeFormatter.RFC_1123_DATE_TIME).toInstant();
-        return Math.max(0, Duration.between(Instant.now(), until).toMillis());
-      } catch (DateTimeParseException e) {
-        return null;
-      }
+      return parseDate(text).map(until -> Math.max(0, Duration.between(Instant.now(), until).toMillis())).orElse(null);
     });
+  }
+
+  /** Reads the three forms of an HTTP date: the usual one, that of RFC 850, and that of asctime. */
+  private static Optional<Instant> parseDate(String text) {
+    for (DateTimeFormatter form : DATE_FORMS) {
+      try {
+        return Optional.of(ZonedDateTime.parse(text.replaceAll(" +", " "), form).toInstant());
+      } catch (DateTimeParseException e) {
+        continue;
+      }
+    }
+    return Optional.empty();
   }
 }

@@ -3,11 +3,14 @@ package integrationregistry;
 import integrationregistry.Contract.ErrorAction;
 import java.io.IOException;
 import java.net.ConnectException;
+import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpConnectTimeoutException;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandler;
+import java.net.http.HttpResponse.BodySubscriber;
+import java.net.http.HttpResponse.BodySubscribers;
 import java.net.http.HttpTimeoutException;
 import java.time.Duration;
 import java.util.List;
@@ -27,13 +30,15 @@ final class Call<T> implements AutoCloseable {
   final HttpClient client;
   private final Contract contract;
   private final Gate gate;
-  private final Token credentials;
-  private final HttpRequest.Builder request;
-  private final boolean isRepeatable;
+  private final Credentials credentials;
+  private final URI endpoint;
+  private final RedirectChain<T> redirects;
   private final long headersNanos;
   private final long startedAt;
   private final long deadline;
 
+  private HttpRequest request;
+  private boolean isRepeatable;
   private LiveBreaker.Status permit;
   private long attemptStartedAt;
   private long attemptNanos;
@@ -43,21 +48,36 @@ final class Call<T> implements AutoCloseable {
   private String bearer;
   private boolean wasRefreshed;
   private boolean isDone;
+  private boolean hasFailed;
   private HttpResponse<T> response;
   private IOException error;
 
-  Call(HttpRequest original, Settings settings, Gate gate, Connections connections, Token credentials) {
+  /** The credentials and the base URL may be null. */
+  Call(
+      HttpRequest original,
+      Settings settings,
+      Gate gate,
+      Connections connections,
+      Credentials credentials,
+      String baseUrl,
+      Redirects mode) {
     this.gate = gate;
     this.credentials = credentials;
     contract = settings.contract(gate.contract);
     client = connections.client(contract.timeouts().connect());
+    String base = baseUrl == null ? contract.endpoint() : baseUrl;
+    endpoint = base == null || credentials == null ? original.uri() : URI.create(base);
+    HttpClient.Redirect policy = connections.redirectPolicy();
+    boolean followsByPolicy = mode == null && policy != HttpClient.Redirect.NEVER;
+    redirects = new RedirectChain<>(followsByPolicy ? Redirects.FOLLOW : mode, policy == HttpClient.Redirect.ALWAYS);
     startedAt = System.nanoTime();
     deadline = startedAt + contract.timeouts().total().toNanos();
     Duration read = contract.timeouts().read();
     headersNanos = original.timeout().filter(own -> own.compareTo(read) < 0).orElse(read).toNanos();
-    request = HttpRequest.newBuilder(original, (name, value) -> true);
-    Tracing.addHeaders(request, original.headers(), settings.tracing());
-    isRepeatable = makeRepeatable(original);
+    HttpRequest.Builder copy = HttpRequest.newBuilder(original, (name, value) -> true);
+    Tracing.addHeaders(copy, original.headers(), settings.tracing());
+    isRepeatable = makeRepeatable(original, copy);
+    request = copy.build();
   }
 
   boolean isDone() {
@@ -69,18 +89,17 @@ final class Call<T> implements AutoCloseable {
     return waitNanos;
   }
 
-  /** Returns whether an attempt can start now. Throws if the first attempt is rejected. */
+  /** Returns whether an attempt can start now. Throws if the first attempt for a URL is rejected. */
   boolean admit() throws IOException {
-    if (credentials != null) {
-      bearer = credentials.value();
-      request.setHeader("Authorization", "Bearer " + bearer);
-    }
+    boolean isAuthorized = credentials != null && credentials.allows(request.uri(), endpoint);
+    bearer = isAuthorized ? credentials.token.value() : null;
     try {
       Gate.Admission admission = gate.enter(deadline, attempts > 0);
       permit = admission.permit();
       waitNanos = admission.waitNanos();
     } catch (CircuitOpenException | LimitReachedException e) {
       if (attempts == 0) {
+        gate.countRejection();
         throw e;
       }
       isDone = true;
@@ -93,13 +112,21 @@ final class Call<T> implements AutoCloseable {
     attempts++;
     attemptStartedAt = System.nanoTime();
     attemptNanos = Math.max(1, Math.min(deadline - attemptStartedAt, contract.timeouts().attempt().toNanos()));
-    return request.timeout(Duration.ofNanos(Math.min(headersNanos, attemptNanos))).build();
+    HttpRequest.Builder attempt = HttpRequest.newBuilder(request, (name, value) -> true);
+    if (bearer != null) {
+      attempt.setHeader("Authorization", "Bearer " + bearer);
+    }
+    return attempt.timeout(Duration.ofNanos(Math.min(headersNanos, attemptNanos))).build();
   }
 
   /** Limits the body to the time of the attempt that has started. */
   BodyHandler<T> bounded(BodyHandler<T> handler) {
     long endsAt = attemptStartedAt + attemptNanos;
-    return info -> new BoundedBody<>(handler.apply(info), endsAt, Long.MAX_VALUE);
+    return info -> {
+      boolean isSkipped = redirects.shouldFollow(info.statusCode(), info.headers());
+      BodySubscriber<T> body = isSkipped ? BodySubscribers.replacing(null) : handler.apply(info);
+      return new BoundedBody<>(body, endsAt, Long.MAX_VALUE);
+    };
   }
 
   void onResponse(HttpResponse<T> received) {
@@ -107,12 +134,20 @@ final class Call<T> implements AutoCloseable {
     int status = received.statusCode();
     ErrorAction action = contract.errorFor(status).map(Contract.ErrorRow::action).orElse(null);
     leave(status >= 500 || action == ErrorAction.FAIL_FAST, false);
+    if (redirects.shouldFollow(status, received.headers())) {
+      follow(received);
+      return;
+    }
+    if (redirects.isUnexpected(received)) {
+      hasFailed = true;
+      LOG.warn("{} returned {}, and the redirect was not followed: the call failed", contract.name(), status);
+    }
     if (action != null && LOGGED_ACTIONS.contains(action)) {
       LOG.warn("{} returned {}: {}", contract.name(), status, action);
     }
-    if (action == ErrorAction.REFRESH_CREDENTIALS_AND_RETRY_ONCE && credentials != null && !wasRefreshed) {
+    if (action == ErrorAction.REFRESH_CREDENTIALS_AND_RETRY_ONCE && bearer != null && !wasRefreshed) {
       wasRefreshed = true;
-      credentials.renew(bearer);
+      credentials.token.renew(bearer);
     } else if (isRetryable(status, action) && (isRepeatable || status == 429)) {
       retryIn(Backoff.retryAfterMs(received.headers()).map(Backoff::atLeast).orElseGet(this::delayMs));
     } else {
@@ -139,7 +174,7 @@ final class Call<T> implements AutoCloseable {
     if (response == null) {
       throw error;
     }
-    return response;
+    return redirects.addHistory(response);
   }
 
   @Override
@@ -147,14 +182,29 @@ final class Call<T> implements AutoCloseable {
     if (permit != null) {
       gate.cancel(permit);
     }
-    if (!isDone) {
+    if (isDone) {
+      gate.countCall(hasFailed, System.nanoTime() - startedAt);
+    } else {
       discardResponse();
     }
-    gate.recordDuration(System.nanoTime() - startedAt);
+  }
+
+  private void follow(HttpResponse<T> redirect) {
+    response = null;
+    try {
+      request = redirects.follow(request, redirect);
+      isRepeatable |= SAFE_METHODS.contains(request.method());
+      attempts = 0;
+      waitNanos = 0;
+    } catch (RedirectException e) {
+      error = e;
+      hasFailed = true;
+      isDone = true;
+    }
   }
 
   /** Adds an idempotency key if the contract has one. Returns whether a retry can't have a second effect. */
-  private boolean makeRepeatable(HttpRequest original) {
+  private boolean makeRepeatable(HttpRequest original, HttpRequest.Builder copy) {
     String method = original.method();
     String header = contract.idempotencyHeader();
     if (SAFE_METHODS.contains(method)) {
@@ -164,16 +214,12 @@ final class Call<T> implements AutoCloseable {
       return false;
     }
     if (header != null && original.headers().firstValue(header).orElse("").isEmpty()) {
-      request.setHeader(header, UUID.randomUUID().toString());
+      copy.setHeader(header, UUID.randomUUID().toString());
     }
     return header != null || method.equals("PUT") || method.equals("DELETE");
   }
 
   private boolean wasNotSent(IOException failure) {
-    // After a redirect, the connection that failed may be the second one.
-    if (client.followRedirects() != HttpClient.Redirect.NEVER) {
-      return false;
-    }
     // The request's own timeout may also be reported as a connect timeout, and can race with sending.
     boolean isEarly = System.nanoTime() - attemptStartedAt < Math.min(headersNanos, attemptNanos) * 0.9;
     return failure instanceof ConnectException || (failure instanceof HttpConnectTimeoutException && isEarly);
@@ -204,6 +250,7 @@ final class Call<T> implements AutoCloseable {
   private void leave(boolean failed, boolean timedOut) {
     gate.leave(permit, failed, timedOut, System.nanoTime() - attemptStartedAt);
     permit = null;
+    hasFailed = failed;
   }
 
   private void discardResponse() {

@@ -20,6 +20,8 @@ final class Gate {
   private double sumMs;
   private long calls;
   private long failures;
+  private long attempts;
+  private long failedAttempts;
   private long retries;
   private long rejected;
   private long timeouts;
@@ -39,7 +41,6 @@ final class Gate {
   synchronized Admission enter(long deadline, boolean isRetry) throws CircuitOpenException, LimitReachedException {
     LiveBreaker.Status permit = breaker.admit();
     if (permit == null) {
-      rejected += isRetry ? 0 : 1;
       throw new CircuitOpenException(contract);
     }
     long now = System.nanoTime();
@@ -52,18 +53,17 @@ final class Gate {
       if (limit.action() == Contract.LimitAction.WAIT && wait < deadline - now) {
         return new Admission(null, wait);
       }
-      rejected += isRetry ? 0 : 1;
       throw new LimitReachedException(contract, limit.name(), Duration.ofNanos(wait));
     }
     limits.forEach(limit -> windows.get(limit.window()).add(now));
-    calls++;
+    attempts++;
     retries += isRetry ? 1 : 0;
     return new Admission(permit, 0);
   }
 
   synchronized void leave(LiveBreaker.Status permit, boolean failed, boolean timedOut, long nanos) {
     breaker.record(permit, failed, nanos);
-    failures += failed ? 1 : 0;
+    failedAttempts += failed ? 1 : 0;
     timeouts += timedOut ? 1 : 0;
   }
 
@@ -71,7 +71,14 @@ final class Gate {
     breaker.cancel(permit);
   }
 
-  synchronized void recordDuration(long nanos) {
+  synchronized void countRejection() {
+    rejected++;
+  }
+
+  /** Counts a call with the outcome that its caller got. */
+  synchronized void countCall(boolean failed, long nanos) {
+    calls++;
+    failures += failed ? 1 : 0;
     double ms = nanos / 1e6;
     int bucket = 0;
     while (bucket < LATENCY_BUCKETS_MS.length && ms > LATENCY_BUCKETS_MS[bucket]) {
@@ -89,7 +96,19 @@ final class Gate {
     return new Integration.Counters(calls, failures, retries, rejected, timeouts);
   }
 
-  synchronized Map<String, Object> latency() {
-    return Map.of("buckets", buckets.clone(), "sum_ms", Math.round(sumMs));
+  synchronized Integration.Attempts attempts() {
+    return new Integration.Attempts(attempts, failedAttempts);
+  }
+
+  synchronized Map<String, Object> report(Reporter.OptionalFields fields) {
+    var report = new HashMap<String, Object>(
+        Map.of("calls", calls, "failures", failures, "retries", retries, "rejected", rejected, "timeouts", timeouts));
+    if (fields.attempts()) {
+      report.putAll(Map.of("attempts", attempts, "failed_attempts", failedAttempts));
+    }
+    if (fields.latency()) {
+      report.put("latency", Map.of("buckets", buckets.clone(), "sum_ms", Math.round(sumMs)));
+    }
+    return report;
   }
 }

@@ -27,8 +27,11 @@ public final class Integration {
   /** A release that this process doesn't use, and why. */
   public record Refusal(long release, String reason) {}
 
-  /** Totals since the process started. Each attempt counts as a call. */
+  /** Totals since the process started. Calls and failures count each call once, with the outcome that it had. */
   public record Counters(long calls, long failures, long retries, long rejected, long timeouts) {}
+
+  /** The attempts since the process started, including retries. */
+  public record Attempts(long total, long failed) {}
 
   public enum BreakerState { CLOSED, OPEN, HALF_OPEN, FORCED_OPEN, FORCED_CLOSED }
 
@@ -83,7 +86,7 @@ public final class Integration {
   public LiveHttpClient http(String contract) {
     return clients.computeIfAbsent(contract, key -> {
       var connections = new Connections(HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1));
-      return new LiveHttpClient(this, gate(key), connections, null, null);
+      return new LiveHttpClient(this, gate(key), connections, null, null, null);
     });
   }
 
@@ -93,6 +96,10 @@ public final class Integration {
 
   public Counters counters(String contract) {
     return gate(contract).counters();
+  }
+
+  public Attempts attempts(String contract) {
+    return gate(contract).attempts();
   }
 
   /**
@@ -136,7 +143,7 @@ public final class Integration {
   }
 
   /** Returns this integration's part of an instance report. */
-  synchronized ObjectNode report(boolean withLatency) {
+  synchronized ObjectNode report(Reporter.OptionalFields fields) {
     ObjectNode report = Field.JSON.createObjectNode().putPOJO("refused", refusal).putNull("release");
     if (settings == null) {
       return report;
@@ -153,8 +160,7 @@ public final class Integration {
         breakers.putObject(contract)
             .put("state", status.state().name().toLowerCase(Locale.ROOT))
             .put("since", status.since().toString());
-        ObjectNode totals = Field.JSON.valueToTree(gate.counters());
-        counters.set(contract, withLatency ? totals.putPOJO("latency", gate.latency()) : totals);
+        counters.putPOJO(contract, gate.report(fields));
       }
     });
     return report;

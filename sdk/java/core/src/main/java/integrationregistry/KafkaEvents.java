@@ -17,20 +17,28 @@ public final class KafkaEvents {
     this.group = group;
   }
 
-  /** Takes the event's ID from the CloudEvents header {@code ce_id}. The offset is no ID: a redrive changes it. */
+  /**
+   * Identifies the event by the CloudEvents headers {@code ce_source} and {@code ce_id}. The offset is no ID: a redrive
+   * changes it.
+   */
   public ProcessedEvents.Result processOnce(ConsumerRecord<?, ?> record, ProcessedEvents.Effect effect)
       throws SQLException {
     String eventId = header(record, "ce_id");
     if (eventId == null) {
       throw new IllegalArgumentException("the record has no header ce_id; pass the event's ID");
     }
-    return processOnce(record, eventId, effect);
+    return process(record, eventId, header(record, "ce_source"), effect);
   }
 
-  /** Commit the record's offset after either result. */
+  /** Identifies the event by this ID alone. Commit the record's offset after either result. */
   public ProcessedEvents.Result processOnce(ConsumerRecord<?, ?> record, String eventId, ProcessedEvents.Effect effect)
       throws SQLException {
-    ProcessedEvents.Result result = events.processOnce(eventId, group, effect);
+    return process(record, eventId, null, effect);
+  }
+
+  private ProcessedEvents.Result process(
+      ConsumerRecord<?, ?> record, String eventId, String source, ProcessedEvents.Effect effect) throws SQLException {
+    ProcessedEvents.Result result = events.processOnce(eventId, source, group, effect);
     integration.resolved(header(record, "x-registry-attempt"));
     return result;
   }

@@ -24,6 +24,7 @@ final class LiveBreaker {
   private final Runnable onChange;
   private Contract.Breaker rules;
   private CircuitBreaker breaker;
+  private int passedTrials;
   private Status status = new Status(BreakerState.CLOSED, Instant.now());
 
   LiveBreaker(String name, CircuitBreakerRegistry registry, Runnable onChange) {
@@ -42,6 +43,7 @@ final class LiveBreaker {
     registry.remove(name);
     breaker = next == null ? null : create(before);
     status = new Status(before.state, before.since);
+    passedTrials = 0;
     status();
   }
 
@@ -65,13 +67,24 @@ final class LiveBreaker {
     if (failed) {
       breaker.onError(nanos, TimeUnit.NANOSECONDS, FAILURE);
     } else {
-      breaker.onSuccess(nanos, TimeUnit.NANOSECONDS);
+      recordSuccess(nanos);
     }
     // resilience4j would judge the trials by their failure rate.
     if (failed && permit.state == BreakerState.HALF_OPEN && breaker.getState() != State.OPEN) {
       breaker.transitionToOpenState();
     }
     status();
+  }
+
+  /** resilience4j closes after minimumCalls trials, so it only hears of that many once all trials have passed. */
+  private void recordSuccess(long nanos) {
+    if (status.state == BreakerState.HALF_OPEN) {
+      passedTrials++;
+      if (passedTrials >= rules.minimumCalls() && passedTrials < rules.halfOpenCalls()) {
+        return;
+      }
+    }
+    breaker.onSuccess(nanos, TimeUnit.NANOSECONDS);
   }
 
   Status status() {
@@ -84,6 +97,7 @@ final class LiveBreaker {
     };
     if (state != status.state) {
       status = new Status(state, Instant.now());
+      passedTrials = 0;
       onChange.run();
     }
     return status;

@@ -11,6 +11,7 @@ import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandler;
 import java.net.http.HttpResponse.PushPromiseHandler;
 import java.time.Duration;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -27,35 +28,54 @@ public final class LiveHttpClient extends HttpClient {
   private final Integration integration;
   private final Gate gate;
   private final Connections connections;
-  private final Token credentials;
+  private final Credentials credentials;
   private final String baseUrl;
+  private final Redirects redirects;
 
-  LiveHttpClient(Integration integration, Gate gate, Connections connections, Token credentials, String baseUrl) {
+  LiveHttpClient(
+      Integration integration,
+      Gate gate,
+      Connections connections,
+      Credentials credentials,
+      String baseUrl,
+      Redirects redirects) {
     this.integration = integration;
     this.gate = gate;
     this.connections = connections;
     this.credentials = credentials;
     this.baseUrl = baseUrl;
+    this.redirects = redirects;
   }
 
   /** Connects with this builder: for a proxy, a private CA, a client certificate or HTTP/2. */
   public LiveHttpClient withConnections(HttpClient.Builder builder) {
-    return new LiveHttpClient(integration, gate, new Connections(builder), credentials, baseUrl);
+    return new LiveHttpClient(integration, gate, new Connections(builder), credentials, baseUrl, redirects);
   }
 
-  /** Sends through an existing client, which keeps its own connect timeout. */
+  /** Sends through an existing client, with its own connect timeout. One that follows redirects is copied. */
   public LiveHttpClient withClient(HttpClient client) {
-    return new LiveHttpClient(integration, gate, new Connections(client), credentials, baseUrl);
+    return new LiveHttpClient(integration, gate, new Connections(client), credentials, baseUrl, redirects);
   }
 
-  /** Sends a bearer token. The supplier is called at first, and again when the provider refuses the token. */
+  /** Sends a bearer token to the endpoint's origin. The supplier is called at first, and when it is refused. */
   public LiveHttpClient withCredentials(Supplier<String> token) {
-    return new LiveHttpClient(integration, gate, connections, Token.of(token), baseUrl);
+    return new LiveHttpClient(integration, gate, connections, new Credentials(Token.of(token)), baseUrl, redirects);
   }
 
   /** Replaces the endpoint in the settings. */
   public LiveHttpClient withBaseUrl(String url) {
-    return new LiveHttpClient(integration, gate, connections, credentials, url);
+    return new LiveHttpClient(integration, gate, connections, credentials, url, redirects);
+  }
+
+  /** Chooses what happens with redirects. It takes precedence over the policy of a builder or client. */
+  public LiveHttpClient withRedirects(Redirects mode) {
+    return new LiveHttpClient(integration, gate, connections, credentials, baseUrl, Objects.requireNonNull(mode));
+  }
+
+  /** The same, unless this client, or the builder or client of its connections, has already chosen. */
+  public LiveHttpClient withDefaultRedirects(Redirects mode) {
+    boolean hasChosen = redirects != null || connections.redirectPolicy() != Redirect.NEVER;
+    return hasChosen ? this : withRedirects(mode);
   }
 
   /** Starts a request for a path below the current endpoint. */
@@ -109,7 +129,7 @@ public final class LiveHttpClient extends HttpClient {
   }
 
   private <T> Call<T> newCall(HttpRequest request) {
-    return new Call<>(request, integration.settings(), gate, connections, credentials);
+    return new Call<>(request, integration.settings(), gate, connections, credentials, baseUrl, redirects);
   }
 
   @Override
@@ -124,7 +144,10 @@ public final class LiveHttpClient extends HttpClient {
 
   @Override
   public Redirect followRedirects() {
-    return connections.current().followRedirects();
+    if (redirects == null) {
+      return connections.redirectPolicy();
+    }
+    return redirects == Redirects.RETURN ? Redirect.NEVER : Redirect.NORMAL;
   }
 
   @Override

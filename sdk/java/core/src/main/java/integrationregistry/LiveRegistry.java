@@ -21,6 +21,7 @@ final class LiveRegistry implements Registry {
   private final ChangeStream stream;
   private final Reporter reporter;
   private final Schedule tokenCheck;
+  private final boolean sendsReports;
   private boolean isClosed;
 
   LiveRegistry(RegistryBuilder from) {
@@ -32,7 +33,8 @@ final class LiveRegistry implements Registry {
     stream = new ChangeStream(remote, followers, from.clockMs);
     reporter = new Reporter(remote, followers.values(), from.instance);
     tokenCheck = new Schedule(this::checkToken, from.clockMs);
-    if (!from.report) {
+    sendsReports = from.report;
+    if (!sendsReports) {
       reporter.schedule.stop();
     }
   }
@@ -52,9 +54,15 @@ final class LiveRegistry implements Registry {
 
   @Override
   public synchronized void close() {
+    if (isClosed) {
+      return;
+    }
     isClosed = true;
     stream.close();
     schedules().forEach(Schedule::stop);
+    if (sendsReports) {
+      reporter.sendLastReport();
+    }
   }
 
   /** Sends the requests for settings that are due. For the contract suite, after it has moved the clock. */

@@ -1,15 +1,23 @@
 package integrationregistry;
 
+import java.nio.charset.StandardCharsets;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.sql.Savepoint;
 import java.time.Duration;
 import java.time.LocalDateTime;
 import java.time.ZoneOffset;
+import java.util.HexFormat;
 import javax.sql.DataSource;
 
 /**
  * Handles each event once. Its ID is inserted before the effect, in the same transaction, so a second worker with the
  * same event waits for the first one.
+ *
+ * <p>An event with a source gets a second row, whose consumer_group names the group and the source. An ID without any
+ * such row was stored without a source, and counts for every source. All SDKs use these rows in the same way.
  */
 public final class ProcessedEvents {
   private static final String UNIQUE_VIOLATION = "23505";
@@ -50,16 +58,27 @@ public final class ProcessedEvents {
 
   /** Runs the effect unless the group has processed the event. Acknowledge the message after either result. */
   public Result processOnce(String eventId, String group, Effect effect) throws SQLException {
+    return processOnce(eventId, null, group, effect);
+  }
+
+  /** The same with the event's CloudEvents source, or null: the same ID from another source is another event. */
+  public Result processOnce(String eventId, String source, String group, Effect effect) throws SQLException {
     if (eventId == null || eventId.isEmpty() || group == null || group.isEmpty()) {
       throw new IllegalArgumentException("an event needs an ID, and a consumer needs a group");
     }
+    boolean hasSource = source != null && !source.isEmpty();
+    String ownGroup = hasSource ? buildSourcePrefix(group) + hash(source) : group;
+    LocalDateTime now = LocalDateTime.now(ZoneOffset.UTC);
     try (Connection connection = database.getConnection();
         var transaction = new Transaction(connection)) {
-      if (!insert(connection, eventId, group)) {
+      if (!insert(connection, eventId, ownGroup, now)) {
+        return Result.DUPLICATE;
+      }
+      if (hasSource && !claimId(connection, eventId, group, now)) {
         return Result.DUPLICATE;
       }
       effect.run(connection);
-      requireStored(connection, eventId, group);
+      requireStored(connection, eventId, ownGroup);
       transaction.commit();
       return Result.DONE;
     }
@@ -77,12 +96,41 @@ public final class ProcessedEvents {
     }
   }
 
-  private boolean insert(Connection connection, String eventId, String group) throws SQLException {
+  /** Stores the ID itself, after the source's row. Returns false if it had been stored without a source. */
+  private boolean claimId(Connection connection, String eventId, String group, LocalDateTime now) throws SQLException {
+    Savepoint beforeInsert = connection.setSavepoint();
+    if (insert(connection, eventId, group, now)) {
+      return true;
+    }
+    connection.rollback(beforeInsert);
+    String sql = "SELECT count(*) FROM " + table + " WHERE event_id = ? AND consumer_group LIKE ?";
+    try (var select = connection.prepareStatement(sql)) {
+      select.setString(1, eventId);
+      select.setString(2, buildSourcePrefix(group) + "%");
+      var sources = select.executeQuery();
+      return sources.next() && sources.getInt(1) > 1;
+    }
+  }
+
+  private static String buildSourcePrefix(String group) {
+    return "source:" + hash(group) + ":";
+  }
+
+  private static String hash(String text) {
+    try {
+      byte[] digest = MessageDigest.getInstance("SHA-256").digest(text.getBytes(StandardCharsets.UTF_8));
+      return HexFormat.of().formatHex(digest, 0, 16);
+    } catch (NoSuchAlgorithmException e) {
+      throw new IllegalStateException("every JDK has SHA-256", e);
+    }
+  }
+
+  private boolean insert(Connection connection, String eventId, String group, LocalDateTime now) throws SQLException {
     String sql = "INSERT INTO " + table + " (event_id, consumer_group, processed_at) VALUES (?, ?, ?)";
     try (var insert = connection.prepareStatement(sql)) {
       insert.setString(1, eventId);
       insert.setString(2, group);
-      insert.setObject(3, LocalDateTime.now(ZoneOffset.UTC));
+      insert.setObject(3, now);
       insert.executeUpdate();
       return true;
     } catch (SQLException e) {

@@ -9,7 +9,7 @@ public sealed interface Registry extends AutoCloseable permits LiveRegistry, Off
   /** Returns an integration. The first call for a name waits for its settings, for two seconds by default. */
   Integration integration(String name);
 
-  /** Stops following the settings. Clients keep the current ones. */
+  /** Sends a last report within two seconds, and stops following the settings. Clients keep the current ones. */
   @Override
   void close();
 }

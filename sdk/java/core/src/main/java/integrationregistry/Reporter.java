@@ -7,6 +7,10 @@ import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -15,6 +19,12 @@ final class Reporter {
   private static final Logger LOG = LoggerFactory.getLogger(Reporter.class);
   private static final int GATHER_MS = 200;
   private static final int MAX_ATTEMPTS_PER_REQUEST = 1_000;
+  private static final int LAST_REPORT_MS = 2_000;
+
+  /** What the registry accepts in reports. Older ones refuse a report with fields that they don't know. */
+  record OptionalFields(boolean latency, boolean attempts) {
+    static final OptionalFields NONE = new OptionalFields(false, false);
+  }
 
   final Schedule schedule = new Schedule(this::report, Schedule::nowMs);
   private final Remote remote;
@@ -22,7 +32,7 @@ final class Reporter {
   private final String instance;
   private final String startedAt = Instant.now().toString();
   private final Backoff backoff = new Backoff();
-  private boolean acceptsLatency;
+  private volatile OptionalFields fields = OptionalFields.NONE;
 
   Reporter(Remote remote, Collection<Follower> followers, String instance) {
     this.remote = remote;
@@ -34,30 +44,65 @@ final class Reporter {
     schedule.runWithin(GATHER_MS);
   }
 
+  /** Sends a last report, after the schedule was stopped. It gives up after two seconds. */
+  void sendLastReport() {
+    if (listServed().isEmpty()) {
+      return;
+    }
+    Future<?> sending = Threads.WORKERS.submit(() -> {
+      OptionalFields before = fields;
+      send();
+      // A short job only learns from this answer which fields the registry accepts.
+      if (!fields.equals(before)) {
+        send();
+      }
+      return null;
+    });
+    try {
+      sending.get(LAST_REPORT_MS, TimeUnit.MILLISECONDS);
+    } catch (ExecutionException | TimeoutException e) {
+      LOG.warn("The last report failed, so the latest calls are not counted: {}", e.toString());
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    } finally {
+      sending.cancel(true);
+    }
+  }
+
   private void report() throws InterruptedException {
-    List<Integration> served = followers.stream().filter(each -> each.isServed).map(each -> each.integration).toList();
-    if (served.isEmpty()) {
+    if (listServed().isEmpty()) {
       return;
     }
     try {
-      var integrations = new HashMap<String, Object>();
-      served.forEach(each -> integrations.put(each.name(), each.report(acceptsLatency)));
-      JsonNode answer = remote.post(
-          "instances",
-          Map.of("instance", instance, "sdk", Remote.SDK, "started_at", startedAt, "integrations", integrations));
-      for (Integration integration : served) {
-        reportResolved(integration);
-      }
-      acceptsLatency = answer.path("latency_buckets_ms").equals(Field.JSON.valueToTree(Gate.LATENCY_BUCKETS_MS));
+      long seconds = send();
       backoff.reset();
-      long seconds = Math.min(Math.max(answer.path("report_every_seconds").asLong(30), 1), 3_600);
       schedule.runWithin(seconds * Backoff.between(800, 1_000));
     } catch (IOException | RuntimeException e) {
       LOG.info("The report failed: {}", e.toString());
-      acceptsLatency = false;
+      fields = OptionalFields.NONE;
       schedule.pause(backoff.nextMs(StatusException.requestedWaitMs(e)));
       reportSoon();
     }
+  }
+
+  /** Returns the seconds until the next report. */
+  private long send() throws IOException, InterruptedException {
+    List<Integration> served = listServed();
+    var integrations = new HashMap<String, Object>();
+    served.forEach(integration -> integrations.put(integration.name(), integration.report(fields)));
+    JsonNode answer = remote.post(
+        "instances",
+        Map.of("instance", instance, "sdk", Remote.SDK, "started_at", startedAt, "integrations", integrations));
+    for (Integration integration : served) {
+      reportResolved(integration);
+    }
+    boolean acceptsLatency = answer.path("latency_buckets_ms").equals(Field.JSON.valueToTree(Gate.LATENCY_BUCKETS_MS));
+    fields = new OptionalFields(acceptsLatency, answer.path("accepts_attempts").booleanValue());
+    return Math.min(Math.max(answer.path("report_every_seconds").asLong(30), 1), 3_600);
+  }
+
+  private List<Integration> listServed() {
+    return followers.stream().filter(follower -> follower.isServed).map(follower -> follower.integration).toList();
   }
 
   private void reportResolved(Integration integration) throws IOException, InterruptedException {

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import integrationregistry.ProcessedEvents.Result;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.util.ArrayList;
 import java.util.List;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.h2.jdbcx.JdbcDataSource;
@@ -33,6 +34,26 @@ class KafkaEventsTest {
     assertEquals(List.of(2L, 3L), List.copyOf(integration.resolvedAttempts));
     var withoutId = new ConsumerRecord<>("orders.events", 0, 4, "", "");
     assertThrows(IllegalArgumentException.class, () -> events.processOnce(withoutId, pay));
+  }
+
+  @Test
+  void recordsAreToldApartBySourceAndIdWhileEarlierIdsStillCount() throws SQLException {
+    var database = new JdbcDataSource();
+    database.setURL("jdbc:h2:mem:sources");
+    var processed = new ProcessedEvents(database);
+    var events = new KafkaEvents(new OfflineRegistry().integration("orders"), processed, "payers");
+    var results = new ArrayList<Result>();
+    try (Connection observer = database.getConnection()) {
+      observer.createStatement().execute(processed.schema());
+      observer.createStatement().execute("INSERT INTO processed_events VALUES ('earlier', 'payers', now())");
+      for (String event : List.of("1001 /nl", "1001 /be", "1001 /nl", "earlier /nl")) {
+        String[] parts = event.split(" ");
+        var record = new ConsumerRecord<>("orders.events", 0, results.size(), "", "");
+        record.headers().add("ce_id", parts[0].getBytes()).add("ce_source", parts[1].getBytes());
+        results.add(events.processOnce(record, connection -> {}));
+      }
+    }
+    assertEquals(List.of(Result.DONE, Result.DONE, Result.DUPLICATE, Result.DUPLICATE), results);
   }
 
   private static ConsumerRecord<String, String> redriven(int attempt) {

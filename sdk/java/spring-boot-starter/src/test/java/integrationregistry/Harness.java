@@ -11,6 +11,7 @@ import java.net.InetSocketAddress;
 import java.net.ProxySelector;
 import java.net.URI;
 import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.charset.StandardCharsets;
@@ -44,7 +45,7 @@ import org.springframework.web.client.RestClient;
 public final class Harness {
   private static final String JDBC_URL = System.getenv("CONTRACT_JDBC_URL");
   private static final String CAN =
-      "public_keys credentials context clock parallel proxy tls files listeners problems resolved rollouts";
+      "public_keys credentials context clock parallel proxy tls files listeners problems resolved rollouts redirects";
 
   private final AtomicLong skippedMs = new AtomicLong();
   private final List<List<Long>> changes = new CopyOnWriteArrayList<>();
@@ -115,6 +116,12 @@ public final class Harness {
     if (command.has("credentials")) {
       Iterator<JsonNode> tokens = command.path("credentials").elements();
       client = client.withCredentials(() -> tokens.next().asText());
+    }
+    if (command.path("redirects").asText().equals("return")) {
+      client = client.withRedirects(Redirects.RETURN);
+    }
+    if (command.path("redirects").asText().equals("follow")) {
+      client = client.withConnections(HttpClient.newBuilder().followRedirects(HttpClient.Redirect.NORMAL));
     }
     if (command.has("provider_proxy")) {
       client = client.withConnections(through(command.path("provider_proxy")));
@@ -203,7 +210,8 @@ public final class Harness {
       headers.forEach(header -> request.header(header.getKey(), header.getValue().asText()));
       return request.exchange((sent, response) -> response.getStatusCode().value());
     }
-    var request = client.request(path).method(method, BodyPublishers.noBody());
+    URI uri = path.startsWith("http") ? URI.create(path) : client.uri(path);
+    var request = HttpRequest.newBuilder(uri).method(method, BodyPublishers.noBody());
     headers.forEach(header -> request.header(header.getKey(), header.getValue().asText()));
     return face.equals("async")
         ? client.sendAsync(request.build(), BodyHandlers.ofString()).get().statusCode()
@@ -214,6 +222,7 @@ public final class Harness {
     String kind = switch (error.getClass().getSimpleName()) {
       case "CircuitOpenException" -> "circuit_open";
       case "LimitReachedException" -> "limit_reached";
+      case "RedirectException" -> "redirect";
       case "NoSettingsException" -> "no_settings";
       case "HttpTimeoutException", "HttpConnectTimeoutException" -> "timeout";
       default -> error instanceof IOException ? "network" : "unexpected";
@@ -231,7 +240,9 @@ public final class Harness {
       events.forget(Duration.ofSeconds(command.get("window_s").asLong()));
     }
     try {
-      var result = events.processOnce(command.get("event_id").asText(), command.get("group").asText(), connection -> {
+      String eventId = command.get("event_id").asText();
+      String source = command.path("source").textValue();
+      var result = events.processOnce(eventId, source, command.get("group").asText(), connection -> {
         if (command.has("fail")) {
           throw new SQLException("asked to fail");
         }

@@ -1,6 +1,7 @@
 package integrationregistry.spring;
 
 import integrationregistry.LiveHttpClient;
+import integrationregistry.Redirects;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -24,7 +25,8 @@ import org.springframework.http.client.ClientHttpResponse;
 
 /**
  * Sends Spring's requests through a {@link LiveHttpClient}. Relative URIs are resolved against the current endpoint.
- * Bodies are kept in memory, so that a request can be repeated.
+ * Bodies are kept in memory, so that a request can be repeated. Spring takes a redirect for a success, so redirects
+ * are {@link Redirects#SAME_ORIGIN} unless the client has chosen otherwise.
  */
 public final class LiveRequestFactory implements ClientHttpRequestFactory {
   private static final Set<String> RESTRICTED_HEADERS =
@@ -33,7 +35,7 @@ public final class LiveRequestFactory implements ClientHttpRequestFactory {
   private final LiveHttpClient client;
 
   public LiveRequestFactory(LiveHttpClient client) {
-    this.client = client;
+    this.client = client.withDefaultRedirects(Redirects.SAME_ORIGIN);
   }
 
   @Override

@@ -1,0 +1,52 @@
+"""What the requests of one call share. With redirects, httpx sends several."""
+
+import time
+from dataclasses import dataclass, field
+
+import httpx
+
+from .calls import Answered, Failed, counts_as_failure
+from .settings import Contract
+
+CALL = "integration_registry.call"
+"""The key of the call in a request's `extensions`, which httpx passes on to redirects."""
+
+Origin = tuple[str, str, int | None]
+
+
+def get_origin(url: httpx.URL) -> Origin:
+    return url.scheme, url.host, url.port or {"http": 80, "https": 443}.get(url.scheme)
+
+
+@dataclass(slots=True)
+class CallState:
+    """One call, from the caller's request to the response or error that the caller gets."""
+
+    origin: Origin
+    """The only origin that receives the credentials."""
+    is_streamed: bool = False
+    expects_redirects: bool = False
+    """Whether the caller asked to receive redirects itself."""
+    started_at: float = field(default_factory=time.monotonic)
+    contract: Contract | None = None
+    """The settings at the first request."""
+    last_result: Answered | Failed | None = None
+    """None if the last request was rejected or cancelled, or if the program made an error."""
+    is_rejected: bool = False
+    is_redirected: bool = False
+    """Whether the last response says that the request must go elsewhere. A 303 follows a request that was handled."""
+
+    @property
+    def ends_at(self) -> float:
+        assert self.contract
+        return self.started_at + self.contract.timeouts.total_ms / 1_000
+
+    @property
+    def has_unexpected_redirect(self) -> bool:
+        return self.is_redirected and not self.expects_redirects
+
+    @property
+    def has_failed(self) -> bool:
+        if self.contract is None or self.last_result is None:
+            return False
+        return self.has_unexpected_redirect or counts_as_failure(self.contract, self.last_result)

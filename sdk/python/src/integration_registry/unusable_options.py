@@ -1,0 +1,63 @@
+"""Options that can't work as given. They cause a warning and no error, because version 0.1.0 ran with them."""
+
+import os
+import sys
+import warnings
+from dataclasses import dataclass
+from pathlib import Path
+
+import httpx
+
+from .remote import address
+from .tokens import TokenSource, clean
+
+_PLACEHOLDER_URL, _PLACEHOLDER_TOKEN = "http://offline.invalid", "none"
+
+
+class NoNetwork(httpx.BaseTransport):
+    """A transport that sends nothing."""
+
+    def handle_request(self, request: httpx.Request) -> httpx.Response:
+        raise httpx.ConnectError("this registry is offline", request=request)
+
+
+@dataclass(frozen=True, slots=True)
+class Access:
+    """How to reach the registry."""
+
+    url: str
+    token: TokenSource
+    problem: str | None = None
+    """Why the registry can't be asked at all."""
+
+
+def warn_of_option(message: str) -> None:
+    """Show the warning at the line of the program that called the SDK."""
+    package = str(Path(__file__).parent)
+    frame, level = sys._getframe(), 1
+    while frame.f_back and frame.f_code.co_filename.startswith(package):
+        frame, level = frame.f_back, level + 1
+    warnings.warn(message, RuntimeWarning, stacklevel=level)
+
+
+def check_access(url: str, token: TokenSource | None, *, has_transport: bool) -> Access:
+    """Return the address and the token, with placeholders for those that can't be used."""
+    try:
+        url = address(url)
+    except ValueError as problem:
+        return _go_offline(str(problem))
+    if isinstance(token, os.PathLike) or callable(token):
+        return Access(url, token)
+    try:
+        return Access(url, clean(token))
+    except ValueError as problem:
+        if not has_transport:
+            return _go_offline(str(problem))
+        # A transport of the program's own may need no token, or add one.
+        warn_of_option(f"{problem}; the requests to transport= carry a placeholder")
+        return Access(url, _PLACEHOLDER_TOKEN)
+
+
+def _go_offline(problem: str) -> Access:
+    warn_of_option(f"{problem}; the registry is never asked, so only cache_dir, bootstrap_dir and defaults apply")
+    return Access(_PLACEHOLDER_URL, _PLACEHOLDER_TOKEN, problem)

@@ -1,0 +1,72 @@
+"""Who gets the provider's credentials, and how often they are fetched."""
+
+import asyncio
+from collections.abc import Callable
+
+import anyio
+import httpx
+import pytest
+from conftest import Call
+from integration_registry import BearerToken, Integration, OutOfTime
+from sdk_contract.provider import Provider, Reply
+
+Obeying = Callable[..., Integration]
+
+
+def test_a_key_in_another_header_does_not_follow_a_redirect(obeying: Obeying, call: Call, provider: Provider) -> None:
+    key = BearerToken(lambda: "secret", header="X-API-Key", scheme="")
+    with Provider() as other:
+        provider.will(Reply(307, {"Location": other.url}))
+        response = call(obeying(), "POST", credentials=key, content=b"order", follow_redirects=True)
+    assert [hop.status_code for hop in response.history] == [307]
+    assert provider.seen[0].headers["x-api-key"] == "secret"
+    assert [(request.headers.get("x-api-key"), request.body) for request in other.seen] == [(None, b"order")]
+
+
+def test_without_an_endpoint_only_the_callers_url_gets_the_token(obeying: Obeying, provider: Provider) -> None:
+    integration = obeying(endpoint=None)
+    with Provider() as other, integration.http("payments-api", credentials=BearerToken(lambda: "secret")) as client:
+        provider.will(Reply(302, {"Location": other.url}))
+        next_request = client.get(provider.url).next_request
+        assert next_request
+        client.send(next_request)
+    assert provider.seen[0].headers["authorization"] == "Bearer secret"
+    assert "authorization" not in other.seen[0].headers
+
+
+def test_concurrent_calls_share_one_token_in_each_event_loop(obeying: Obeying, provider: Provider) -> None:
+    integration = obeying()
+    tokens: list[str] = []
+
+    async def fetch_token() -> str:
+        tokens.append(f"token-{len(tokens)}")
+        await anyio.sleep(0.05)
+        return tokens[-1]
+
+    async def call_together(credentials: BearerToken) -> set[int]:
+        async with integration.async_http("payments-api", credentials=credentials) as client:
+            responses = await asyncio.gather(*(client.get("/") for _ in range(10)))
+        return {response.status_code for response in responses}
+
+    credentials = BearerToken(fetch_token)
+    for valid_token in ("token-0", "token-1"):
+        provider.tokens = {valid_token}
+        assert asyncio.run(call_together(credentials)) == {200}
+    assert tokens == ["token-0", "token-1"]
+
+
+def test_a_token_that_never_arrives_fails_the_call_in_time(obeying: Obeying) -> None:
+    integration = obeying(timeouts={"total_ms": 100})
+
+    async def fetch_token() -> str:
+        await anyio.sleep(20)
+        return "late"
+
+    async def call_once() -> httpx.Response:
+        async with integration.async_http("payments-api", credentials=BearerToken(fetch_token)) as client:
+            return await client.get("/")
+
+    with pytest.raises(OutOfTime, match="the credentials didn't arrive"):
+        asyncio.run(call_once())
+    counters = integration.report()["counters"]["payments-api"]
+    assert (counters["calls"], counters["failures"]) == (1, 1)

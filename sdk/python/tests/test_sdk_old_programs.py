@@ -1,0 +1,85 @@
+"""Options that version 0.1.0 ran with cause a warning, and no error."""
+
+from collections.abc import Callable
+from typing import Any
+
+import httpx
+import pytest
+from conftest import Call, Connect
+from integration_registry import BearerToken, Integration, NoSettings
+from integration_registry import Registry as Sdk
+from sdk_contract.provider import Provider
+from sdk_contract.registry import INTEGRATION, TOKEN, Registry
+
+Obeying = Callable[..., Integration]
+SECRET = "reg_SECRET"
+DEFAULTS = {INTEGRATION: {"contracts": {"payments-api": {"endpoint": "http://provider.test"}}}}
+MOCK = httpx.MockTransport(lambda _: httpx.Response(204))
+
+
+@pytest.mark.parametrize("token", ["", " \n", None, f"Bearer {SECRET}", f"{SECRET}ü", f"{SECRET}\nx", 7, b"x"])
+def test_without_a_usable_token_the_defaults_apply(registry: Registry, token: Any) -> None:
+    registry.publish(1)
+    with pytest.warns(RuntimeWarning, match="the token .*; the registry is never asked") as warnings:
+        sdk = Sdk(registry.url, token, defaults=DEFAULTS)
+    with sdk, sdk.integration(INTEGRATION).http("payments-api", transport=MOCK) as client:
+        assert client.get("/").status_code == 204
+        sdk.turn()
+    assert [warning.filename for warning in warnings] == [__file__]
+    assert SECRET not in str(warnings[0].message)
+    assert (registry.asked, registry.reports) == ([], [])
+
+
+@pytest.mark.parametrize("url", ["registry.example", "", None, "htp://x", "https://", f"https://ann:{SECRET}@x"])
+def test_without_a_usable_address_missing_settings_name_the_reason(url: Any) -> None:
+    with pytest.warns(RuntimeWarning, match="the registry's address") as warnings:
+        sdk = Sdk(url, TOKEN, defaults=DEFAULTS)
+    assert SECRET not in str(warnings[0].message)
+    with sdk:
+        assert sdk.integration(INTEGRATION).settings.release == 0
+        with pytest.raises(NoSettings, match="the registry's address"):
+            sdk.integration("another", wait_s=600).topic("events")
+
+
+def test_without_a_token_the_last_good_settings_apply(registry: Registry, connect: Connect) -> None:
+    registry.publish(3)
+    connect().integration(INTEGRATION)
+    with pytest.warns(RuntimeWarning, match="the token is empty"):
+        assert connect("").integration(INTEGRATION).settings.release == 3
+
+
+def test_a_transport_that_adds_the_token_still_gets_settings(registry: Registry, connect: Connect) -> None:
+    class Authorizing(httpx.HTTPTransport):
+        def handle_request(self, request: httpx.Request) -> httpx.Response:
+            request.headers["Authorization"] = f"Bearer {TOKEN}"
+            return super().handle_request(request)
+
+    registry.publish(1)
+    with pytest.warns(RuntimeWarning, match="carry a placeholder"):
+        sdk = connect(None, transport=Authorizing())
+    assert sdk.integration(INTEGRATION).settings.release == 1
+
+
+@pytest.mark.parametrize(
+    "option", [{"verify": False}, {"limits": httpx.Limits()}, {"cert": "no.pem"}, {"http1": False}, {"http2": True}]
+)
+def test_a_transport_ignores_connection_options(obeying: Obeying, call: Call, option: dict[str, Any]) -> None:
+    [name] = option
+    with pytest.warns(RuntimeWarning, match=f"transport= makes its own connections and ignores {name}="):
+        assert call(obeying(), "GET", options={"transport": MOCK, **option}).status_code == 204
+
+
+def test_a_proxy_takes_precedence_over_a_transport(obeying: Obeying, call: Call, provider: Provider) -> None:
+    integration = obeying(endpoint="http://provider.test")
+    with pytest.warns(RuntimeWarning, match="transport= is not used"):
+        call(integration, "GET", "/x", options={"transport": MOCK, "proxy": provider.url})
+    assert [request.path for request in provider.seen] == ["http://provider.test/x"]
+
+
+def test_an_empty_mount_pattern_covers_every_url(obeying: Obeying, call: Call) -> None:
+    assert call(obeying(), "GET", options={"mounts": {"": MOCK}}).status_code == 204
+
+
+def test_a_provider_token_may_contain_a_tab(obeying: Obeying, call: Call, provider: Provider) -> None:
+    call(obeying(), "GET", credentials=BearerToken(lambda: "a\tb"))
+    assert provider.seen[0].headers["authorization"] == "Bearer a\tb"

@@ -1,0 +1,22 @@
+"""What a real registry counts of the calls of a short job."""
+
+from integration_registry import Integration as Obeyed
+from sdk_contract.provider import Provider
+
+from registry.models import TrafficTotal
+from registry.services.monitoring import service_levels
+from tests.sdk.conftest import Change
+
+
+def test_calls_that_succeed_after_a_retry_use_no_error_budget(
+    obeyed: Obeyed, provider: Provider, change: Change
+) -> None:
+    provider.will(503, 200, 200, 503, 200)
+    with obeyed.http("payments-api") as client:
+        assert [client.get("payments").status_code for _ in range(3)] == [200] * 3
+    obeyed.registry.close()
+    total = TrafficTotal.objects.get()
+    assert (total.calls, total.failures, total.attempts, total.failed_attempts) == (3, 0, 5, 2)
+    assert sum(total.latency[:-1]) == 3
+    [performance] = service_levels.by_environment(change.integration).values()
+    assert (performance.attempted, performance.failed) == (3, 0)
