@@ -28,7 +28,7 @@ PARTITIONERS = [
 
 
 class Migration(migrations.Migration):
-    dependencies = (("registry", "0062_page_indexes"),)
+    dependencies = (("registry", "0064_not_compared"),)
 
     operations = (
         migrations.RunSQL(TRANSITIONS.format(reopened=", 'open'"), TRANSITIONS.format(reopened="")),
