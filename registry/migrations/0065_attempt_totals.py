@@ -4,7 +4,7 @@ from django.db import migrations, models
 
 
 class Migration(migrations.Migration):
-    dependencies = (("registry", "0064_stale_letters"),)
+    dependencies = (("registry", "0064_not_compared"),)
 
     operations = (
         migrations.AddField("traffictotal", "attempts", models.PositiveBigIntegerField(db_default=0, default=0)),

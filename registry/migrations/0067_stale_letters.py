@@ -7,7 +7,7 @@ from registry.migrations._indexes import add_concurrently
 
 class Migration(migrations.Migration):
     atomic = False
-    dependencies = (("registry", "0065_origins"),)
+    dependencies = (("registry", "0066_origins"),)
 
     operations = (
         add_concurrently(

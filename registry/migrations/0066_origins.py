@@ -28,7 +28,7 @@ PARTITIONERS = [
 
 
 class Migration(migrations.Migration):
-    dependencies = (("registry", "0064_not_compared"),)
+    dependencies = (("registry", "0065_attempt_totals"),)
 
     operations = (
         migrations.RunSQL(TRANSITIONS.format(reopened=", 'open'"), TRANSITIONS.format(reopened="")),
