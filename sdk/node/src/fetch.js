@@ -84,6 +84,19 @@ class Call {
 
   /** @param {typeof fetch} send @param {Token | undefined} token */
   async run(send, token) {
+    try {
+      return await this.#sendAttempts(send, token);
+    } catch (error) {
+      // A caller that runs out of time got a failure. One that cancels for another reason got no outcome.
+      const { signal } = this.#request.init;
+      const isOwnTimeout = error === signal?.reason && signal?.reason?.name === "TimeoutError";
+      if (isOwnTimeout && this.#attempts) this.#gate.countCall(true, performance.now() - this.#startedAt);
+      throw error;
+    }
+  }
+
+  /** @param {typeof fetch} send @param {Token | undefined} token */
+  async #sendAttempts(send, token) {
     const { headers, signal, stream } = this.#request.init;
     let bearer = token?.current;
     if (token && !bearer) bearer = await this.#waitForToken(token, token.value());

@@ -123,6 +123,14 @@ test("an abort or an invalid request is neither retried nor a failure", async (t
   assert.deepEqual(getEventListeners(controller.signal, "abort"), []);
 });
 
+test("the caller's own timeout is a failed call, but no failure for the breaker", async (t) => {
+  const controller = new AbortController();
+  const { call, integration } = await setUp(t, () => controller.abort(new DOMException("too slow", "TimeoutError")));
+  await assert.rejects(call("", { signal: controller.signal }), /too slow/);
+  const { calls, failures, failedAttempts } = integration.counters("api");
+  assert.deepEqual([calls, failures, failedAttempts], [1, 1, 0]);
+});
+
 test("an abort affects neither an earlier response nor a later call", async (t) => {
   const controller = new AbortController();
   const { call } = await setUp(t, (response, count) => (count === 2 ? controller.abort() : response.end("whole")));
