@@ -15,8 +15,9 @@ WORD_LENGTH = 6
 """Shorter values only count as whole words or numbers: Ann isn't hidden in Annotation."""
 FEW = 100
 """Up to this many values are searched one by one."""
-MAX_LABELS = 5_000
+MAX_LABELS = 50_000
 """The maximum number of values that are read after field names in one text."""
+MAX_VALUE_LENGTH = 20_000
 _BASE64 = re.compile(r"[A-Za-z0-9+/]{4,}={0,2}")
 
 
@@ -122,7 +123,7 @@ def decode_loosely(raw: bytes) -> list[str]:
 
 def _read_labelled_value(text: str, start: int) -> list[str]:
     try:
-        return list(list_scalars(exact_json.parse_at(text, start)))
+        return list(list_scalars(exact_json.parse_at(text[start : start + MAX_VALUE_LENGTH], 0)))
     except (ValueError, RecursionError):
         # The text was cut in the middle of the value.
         return re.findall(r'[:\[,]\s*"([^"\n]+)', ":" + text[start : start + 2_000].partition("\n")[0])[:20]

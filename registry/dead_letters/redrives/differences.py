@@ -21,6 +21,7 @@ from registry.services.text import fitted
 
 MAX_DIFFERENCES = 20
 MAX_NAME_LENGTH = 100
+MAX_ID_LENGTH = 500
 OF_ALL_MESSAGES = {
     "kafka": "Each record gets the time of the redrive as its timestamp.",
     "nats": "Each message gets a new sequence number and time.",
@@ -48,7 +49,7 @@ def describe_differences(source: DeadLetterSource, payload: Opened, origin: Orig
         case "kafka":
             differences += _describe_kafka(source, payload, origin)
         case "nats":
-            differences += _describe_nats(headers)
+            differences += _describe_nats(headers, first(payload.headers, "Nats-Msg-Id"))
         case "rabbitmq":
             differences += _describe_rabbitmq(source, headers, origin)
         case "redis-streams":
@@ -69,7 +70,9 @@ def _describe_kafka(source: DeadLetterSource, payload: Opened, origin: Origin) -
         yield "The original partition is unknown, so murmur2 chooses one. See the source's settings."
 
 
-def _describe_nats(headers: Headers) -> Iterator[str]:
+def _describe_nats(headers: Headers, message_id: str) -> Iterator[str]:
+    if "\ufffd" in message_id or fitted(message_id, MAX_ID_LENGTH) != message_id:
+        yield f"The header Nats-Msg-Id is changed, because it is not text of up to {MAX_ID_LENGTH} characters."
     for name, value in headers:
         if isinstance(value, bytes):
             yield f"{_label(name)} is not UTF-8, so the message will be refused."
@@ -93,9 +96,12 @@ def _describe_rabbitmq(source: DeadLetterSource, headers: Headers, origin: Origi
 
 
 def _describe_redis(source: DeadLetterSource, headers: Headers) -> Iterator[str]:
+    body_field = source.topic_kind or "body"
+    if body_field in dict(headers):
+        yield f"{_label(body_field)} has the name of the body's field, so the message will be refused."
     if source.topic_kind == "*" and source.place_kind != "*":
         yield from (f"{_label(name)} is removed." for name, _ in headers if not name.startswith("redis:"))
-    if (source.topic_kind or "body") != (source.place_kind or "body"):
+    if body_field != (source.place_kind or "body"):
         yield "The body is written to other fields than it was read from, as the source's kinds say."
 
 

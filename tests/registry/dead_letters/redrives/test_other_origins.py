@@ -98,6 +98,29 @@ def test_messages_of_an_earlier_version_are_checked_before_they_are_planned(
     assert (second_plan.refusals, second_plan.sending, second_plan.from_elsewhere) == ((), 1, 6)
 
 
+@pytest.mark.parametrize(
+    ("kind", "header", "difference"),
+    [
+        ("kafka", ("delay_time", b"5"), "The header delay_time is removed."),
+        ("kafka", ("tenant", b"nl"), "The original partition is unknown"),
+        ("nats", ("tenant", "nl "), "The header tenant loses the white space"),
+        ("nats", ("tenant", b"\xff"), "The header tenant is not UTF-8"),
+        ("nats", ("Nats-Msg-Id", "x" * 501), "The header Nats-Msg-Id is changed"),
+        ("rabbitmq", ("amqp:types", {"deep": "inexact"}), "The header deep loses repeated names"),
+        ("rabbitmq", ("amqp:unread", "at"), "The client can't read at"),
+        ("redis-streams", ("body", b"twice"), "The header body has the name of the body's field"),
+    ],
+)
+def test_the_plan_names_what_cannot_be_kept(
+    source: DeadLetterSource, oncall: Person, kind: str, header: Any, difference: str
+) -> None:
+    broker = letters.broker(source.broker.environment, kind=kind)
+    other = letters.source(source.integration, broker, by=oncall, topic=source.topic)
+    letters.taken(other, Found("1", b"{}", (header,), b"key"))
+    differences = plan.make_plan(other, Selector(), by=oncall).differences
+    assert [entry.letters for entry in differences if entry.text.startswith(difference)] == [1]
+
+
 @pytest.fixture
 def presumed(source: DeadLetterSource, begun: Begin) -> DeadLetter:
     collect(source, "")
