@@ -81,7 +81,7 @@ class KeepingForm(forms.Form):
         widget=forms.Textarea(attrs={"rows": 2, "spellcheck": "false"}),
         label="Other origins",
         help_text="Messages that failed elsewhere than in the topic are not redriven. List other topics, queues or"
-        " exchanges whose messages belong to it. Names such as orders-retry-1000 needn't be listed. One per line.",
+        " exchanges whose messages belong to it. Retry topics named after it needn't be listed. One per line.",
     )
     partitioner = forms.ChoiceField(
         choices=DeadLetterSource.Partitioner.choices, required=False, label="Kafka partition"

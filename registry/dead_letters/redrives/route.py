@@ -74,7 +74,7 @@ class Route:
 
     @cached_property
     def refusal(self) -> str:
-        """Why nothing may be sent, or "". Message headers never decide where a message is sent."""
+        """Why nothing may be sent, or "". Message headers never choose the destination."""
         source, place = self.source, self.source.broker.environment.name
         if self.release is None:
             return f"Nothing of {source.integration.name} is served in {place}, so no design names {source.topic}."

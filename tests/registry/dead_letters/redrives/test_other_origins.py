@@ -37,7 +37,9 @@ def test_the_plan_counts_other_origins_and_the_redrive_skips_them(
     page = text(browse(oncall).get(reverse("redrive-new", args=[source.pk])))
     for sentence in ("Redrive 3 messages", "Skipped 3", "Failed in payments", "The origin of 1 can't be compared"):
         assert sentence in page
-    job = redriving.driven(begun())
+    job = begun()
+    assert "Each entry gets a new entry id." in text(browse(oncall).get(reverse("redrive", args=[job.pk])))
+    redriving.driven(job)
     assert job.plan["other_origins"] == [{"origin": "payments", "letters": 2}, {"origin": "shipping", "letters": 1}]
     assert list_bodies(stream) == [stream.name, f"{stream.name}-retry-0", ""]
     assert redriving.states(source)[1:4] == ["open"] * 3
