@@ -83,3 +83,13 @@ def test_an_empty_mount_pattern_covers_every_url(obeying: Obeying, call: Call) -
 def test_a_provider_token_may_contain_a_tab(obeying: Obeying, call: Call, provider: Provider) -> None:
     call(obeying(), "GET", credentials=BearerToken(lambda: "a\tb"))
     assert provider.seen[0].headers["authorization"] == "Bearer a\tb"
+
+
+@pytest.mark.parametrize("options", [{"verify": ""}, {"verify": 0}, {"cert": ""}])
+def test_empty_certificate_options_are_accepted(obeying: Obeying, call: Call, options: dict[str, Any]) -> None:
+    assert call(obeying(), "GET", options=options).status_code == 200
+
+
+def test_the_base_url_may_be_a_url_object(obeying: Obeying, call: Call, provider: Provider) -> None:
+    call(obeying(), "GET", "payments", options={"base_url": httpx.URL(f"{provider.url}/v2")})
+    assert provider.seen[0].path == "/v2/payments"

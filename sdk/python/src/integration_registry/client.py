@@ -62,7 +62,7 @@ def _chosen(options: dict[str, Any], transport: object) -> dict[str, Any]:
     if unknown := options.keys() - HTTPX - OURS.keys():
         raise TypeError(f"a client that obeys settings has no option {', '.join(sorted(unknown))}")
     stated = {name: options.pop(name) for name in OURS if name in options}
-    chosen = {name: value for name, value in stated.items() if value is not None and value is not OURS[name]}
+    chosen = {name: value for name, value in stated.items() if value not in (None, "", OURS[name])}
     if transport is None:
         return chosen
     chosen.pop("trust_env", None)  # as in httpx, a custom transport decides about proxies itself
@@ -79,7 +79,10 @@ def _pool(chosen: Mapping[str, Any]) -> dict[str, Any]:
     if http2 and find_spec("h2") is None:
         raise ImportError("http2=True needs the package h2: pip install 'httpx[http2]'")
     trusts = chosen.get("trust_env", True)
-    made = context(chosen.get("verify", True), chosen.get("cert"), trust_env=trusts, http2=http2)
+    verify = chosen.get("verify", True)
+    made = context(
+        bool(verify) if isinstance(verify, int) else verify, chosen.get("cert"), trust_env=trusts, http2=http2
+    )
     limits = chosen.get("limits") or httpx.Limits(max_connections=100, max_keepalive_connections=20)
     return {"context": made, "http1": chosen.get("http1", True), "http2": http2, "limits": limits}
 

@@ -1,6 +1,7 @@
 """Credentials for the provider, which are refreshed after a 401 response."""
 
 import inspect
+import re
 import threading
 from collections.abc import Awaitable, Callable
 from typing import Protocol
@@ -13,6 +14,7 @@ import httpx
 from . import forks
 
 Fetch = Callable[[], str | Awaitable[str]]
+_FORBIDDEN_IN_HEADERS = re.compile(r"[\0\n\v\f\r]")
 
 
 class Credentials(Protocol):
@@ -82,7 +84,7 @@ class BearerToken(forks.Forked):
 
     def _header_of(self, token: str) -> str:
         text = f"{self._scheme} {token.strip()}".strip()
-        if not (text.isascii() and text.replace("\t", " ").isprintable()):
+        if not text.isascii() or _FORBIDDEN_IN_HEADERS.search(text):
             # The error that httpx would raise contains the token.
             raise ValueError("the token holds a character that no header can carry")
         return text

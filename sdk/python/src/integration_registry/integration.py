@@ -137,7 +137,7 @@ class Integration:
         self,
         contract: str,
         *,
-        base_url: str | None = None,
+        base_url: str | httpx.URL | None = None,
         credentials: Credentials | None = None,
         transport: httpx.BaseTransport | None = None,
         quoted_keys: bool = False,
@@ -157,7 +157,7 @@ class Integration:
         self,
         contract: str,
         *,
-        base_url: str | None = None,
+        base_url: str | httpx.URL | None = None,
         credentials: Credentials | None = None,
         transport: httpx.AsyncBaseTransport | None = None,
         quoted_keys: bool = False,
@@ -253,8 +253,8 @@ class Integration:
         }
 
 
-def _address(outlet: Outlet, base_url: str | None) -> Callable[[], str]:
-    return outlet.endpoint if base_url is None else lambda: base_url
+def _address(outlet: Outlet, base_url: str | httpx.URL | None) -> Callable[[], str]:
+    return outlet.endpoint if base_url is None else lambda: str(base_url)
 
 
 def iso(moment: datetime) -> str:
