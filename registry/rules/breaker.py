@@ -84,21 +84,21 @@ def all_must_fail(place: Place[CircuitBreaker]) -> Said:
         yield "failure_percent", "One success in the window keeps the breaker closed.", "Use less, such as 50."
 
 
-@rule("breaker-alert-never", Severity.WARNING, "The open-breaker alert never fires", on=CircuitBreaker)
+@rule("breaker-alert-never", Severity.HINT, "The alert waits longer than the breaker is open", on=CircuitBreaker)
 def alert_never(place: Place[CircuitBreaker]) -> Said:
-    """After the open duration, the breaker lets a trial call through and is no longer open. An alert that waits longer
-    than that never fires, however long the provider is down.
+    """After the open duration, the breaker lets a trial call through and is half open. The registry's alert counts
+    that as open. An alert of your own on a library's state “open” never fires if it waits longer than that.
 
     Bad: open for 30 s, alert after 60 s. Good: open for 30 s, alert after 20 s.
 
-    Alert after less than the open duration.
+    If you only use the generated alerts, no change is needed. Otherwise, alert after less than the open duration.
     """
     opened, alert = place.part.open_seconds, place.part.alert_after_seconds
     if opened is not None and alert is not None and alert > opened:
         yield (
             "alert_after_seconds",
             f"The alert waits for {alert:,} s, but the breaker is open for {opened:,} s at a time.",
-            f"Use {opened:,} s or less.",
+            f"For alerts of your own, use {opened:,} s or less.",
         )
 
 

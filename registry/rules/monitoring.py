@@ -123,14 +123,14 @@ def alert_after_rto(place: Place[Metric]) -> Said:
         )
 
 
-@rule("circuit-alert-never", Severity.WARNING, "Alert waits longer than the breaker is open", on=Metric)
+@rule("circuit-alert-never", Severity.HINT, "Alert waits longer than the breaker is open", on=Metric)
 def circuit_alert_never(place: Place[Metric]) -> Said:
-    """After the open duration, a breaker lets a trial call through and briefly reports “half-open”. An alert that
-    requires “open” for longer than that never fires, however long the provider is down.
+    """After the open duration, a breaker lets a trial call through and briefly reports “half-open”. The registry's
+    alert counts that as open. An alert of your own that requires “open” for longer than that never fires.
 
     Bad: open for 30 s at a time, alert when open for 1 minute. Good: alert when open for 20 s, or at once.
 
-    Use less than the open duration.
+    If you only use the generated alerts, no change is needed. Otherwise, use less than the open duration.
     """
     metric = place.part
     opened = [each.policy.circuit_breaker.open_seconds for each in place.record.contracts]
@@ -141,7 +141,7 @@ def circuit_alert_never(place: Place[Metric]) -> Said:
         yield (
             "lasting",
             f"The alert waits for {in_words(metric.lasting)}, but a breaker is open for {longest:,} s at a time.",
-            f"Use {longest:,} s or less.",
+            f"For alerts of your own, use {longest:,} s or less.",
         )
 
 

@@ -418,7 +418,7 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
                 "breaker-alert-never",
                 "contracts[payments-api].policy.circuit_breaker.alert_after_seconds",
                 wording("the-alert-waits-for-s-but", 60, 30),
-                wording("use-s-or-less", 30),
+                "For alerts of your own, use 30 s or less.",
             )
         ],
     ),
@@ -1710,7 +1710,7 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
                 "circuit-alert-never",
                 "monitoring.metrics[integration_circuit_open].lasting",
                 wording("the-alert-waits-for-minute-but", 1, 30),
-                wording("use-s-or-less", 30),
+                "For alerts of your own, use 30 s or less.",
             )
         ],
     ),
