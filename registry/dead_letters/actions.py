@@ -104,7 +104,7 @@ def discard(source: DeadLetterSource, keys: Iterable[int], *, why: str, by: Pers
 
 def needs_second(source: DeadLetterSource, count: int, *, by: Person) -> str:
     """Return why this user may not discard so many messages of the source alone, or "" if they may."""
-    if source.integration.criticality == "critical":
+    if source.integration.is_critical:
         return f"{source.integration.name} is critical"
     if count > MANY:
         return f"there are more than {MANY}"

@@ -256,3 +256,12 @@ class Integration(models.Model):
 
     def __str__(self) -> str:
         return self.name
+
+    @property
+    def is_critical(self) -> bool:
+        """Whether the newest version or the one in force is critical, so that a draft can't lower any requirement."""
+        if self.criticality == "critical":
+            return True
+        if self.in_force_id == self.current_id or self.in_force is None:
+            return False
+        return self.in_force.record.overview.criticality == "critical"

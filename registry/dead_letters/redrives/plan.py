@@ -244,7 +244,7 @@ def second_because(route: Route, sending: int, edited: int, *, by: Person, besid
     together = sending + alone
     before = f"together with the {alone:,} that {by.name} sent alone in the last 24 hours, " if alone else ""
     reasons = (
-        (integration.criticality == "critical", f"{integration.name} is critical"),
+        (integration.is_critical, f"{integration.name} is critical"),
         (together > actions.MANY, f"{before}{together:,} messages are more than {actions.MANY}"),
         (edited > 0, "it contains an edited message" if edited == 1 else f"{edited:,} of them are edited"),
         (not route.is_idempotent, "the design does not state that processing a message twice is safe"),

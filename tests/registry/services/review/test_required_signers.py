@@ -4,12 +4,13 @@ import pytest
 from django.test import Client
 
 from registry import permissions
+from registry.dead_letters import actions
 from registry.errors import NotAllowed
 from registry.models import Integration, Membership, Notice, Review, Role, System, Team
 from registry.services.authoring import revisions
 from registry.services.catalogue import entries
 from registry.services.review import approvals, reviews, submitting
-from tests import landscape
+from tests import landscape, letters
 
 ALL_FIVE = dict.fromkeys(Role.values, 1)
 CONSUMER, PROVIDER = landscape.DOCUMENT["parties"]
@@ -153,3 +154,14 @@ def test_external_lead_who_is_asked_can_give_the_last_signature(approved, ann, p
     page = client.post(f"{REVIEW_PAGE}sign/provider_lead/", form, follow=True)
     assert "is approved and served from now on" in page.text
     assert Integration.objects.get().in_force == review.revision
+
+
+def test_draft_that_lowers_the_criticality_does_not_remove_the_second_person(draft, ann, sign, catalog, monkeypatch):
+    # A critical record needs many more fields, which are not the subject here.
+    monkeypatch.setattr(submitting, "_refuse_errors", lambda findings: None)
+    sign(submit(ann, overview=draft.document["overview"] | {"criticality": "critical"}))
+    lowered = revisions.start_draft(Integration.objects.get(), by=ann)
+    revisions.save(lowered, landscape.document(), by=ann, if_match=lowered.etag)
+    source = letters.source(Integration.objects.get(), letters.broker(catalog.environments["production"]))
+    assert source.integration.criticality == "low"
+    assert actions.needs_second(source, 1, by=ann) == "Orders to payments is critical"
