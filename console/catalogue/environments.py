@@ -59,8 +59,10 @@ def _everywhere(places: Sequence[Environment], cursor: str) -> dict[str, Any]:
 
 def _history(environment: Environment, cursor: str) -> dict[str, Any]:
     releases = Release.objects.filter(environment=environment).defer("body")
-    shown = releases.select_related("integration", "revision", "released_by").defer(
-        "body", "revision__document", "integration__search_text"
+    shown = (
+        releases.with_actor()
+        .select_related("integration", "revision", "released_by")
+        .defer("body", "revision__document", "integration__search_text")
     )
     return {"page": keyset(shown, order="-id", cursor=cursor)}
 
@@ -70,6 +72,6 @@ def _served(environment: Environment, cursor: str) -> dict[str, Any]:
     released = Exists(Release.objects.filter(integration=OuterRef("pk"), environment=environment))
     page: Page[Integration] = keyset(Integration.objects.listing().filter(released), order="name", cursor=cursor)
     newest = Release.objects.filter(environment=environment, integration__in=page.rows).in_force()
-    releases = newest.select_related("revision", "released_by").defer("body", "revision__document")
+    releases = newest.with_actor().select_related("revision", "released_by").defer("body", "revision__document")
     served = {each.integration_id: each for each in releases}
     return {"page": page, "rows": [(each, served[each.pk]) for each in page.rows if each.pk in served]}

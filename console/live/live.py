@@ -36,7 +36,11 @@ def live(request: HttpRequest, slug: str) -> HttpResponse:
     if request.headers.get("HX-Target") == "board":
         return render(request, "console/live/board.html", context)
     by = signed_in(request)
-    past = Release.objects.filter(integration=integration).select_related("revision", "released_by", "environment")
+    past = (
+        Release.objects.filter(integration=integration)
+        .with_actor()
+        .select_related("revision", "released_by", "environment")
+    )
     context |= subject.head(integration, by=by, tab="live") | {
         "past": past.defer("body", "revision__document").order_by("-id")[:MAX_PAST],
         "may_release": _may_release(integration, by),

@@ -43,7 +43,7 @@ def history(request: HttpRequest, slug: str) -> HttpResponse:
     found = Release.objects.filter(integration=integration)
     if any(each.slug == chosen for each in places):
         found = found.filter(environment__slug=chosen)
-    shown = found.select_related("revision", "released_by", "environment", "override")
+    shown = found.with_actor().select_related("revision", "released_by", "environment", "override")
     cursor = plain(request.GET.get("cursor", ""), max_length=MAX_CURSOR_LENGTH)
     page = keyset(shown.defer("body", "revision__document"), order="-id", cursor=cursor, size=MAX_RELEASES)
     in_force = Release.objects.filter(integration=integration).in_force().values_list("pk", "revision", "environment")
@@ -211,7 +211,7 @@ def _environment(slug: str) -> Environment:
 
 def _of(integration: Integration, environment: Environment) -> Any:
     found = Release.objects.filter(integration=integration, environment=environment).defer("body")
-    return found.select_related("revision", "override", "environment", "released_by")
+    return found.with_actor().select_related("revision", "override", "environment", "released_by")
 
 
 def _release(integration: Integration, environment: Environment, text: str) -> Release:

@@ -372,3 +372,9 @@ def differs(declaration: Declaration, field: str, shown: Any, *, topic: str = ""
     return format_html(
         '<mark class="differs">{}{}<span class="visually-hidden"> differs</span></mark>', icons.icon("warning"), said
     )
+
+
+@register.filter
+def release_actor(release: Any) -> str:
+    """Show who made a release from `with_actor`."""
+    return "the registry" if release.is_automatic else str(release.released_by.name)

@@ -1,8 +1,10 @@
 """Releases: the settings of an integration as they are served in one environment."""
 
 from django.db import models
-from django.db.models import BinaryField, F, Func, Q
+from django.db.models import BinaryField, Exists, F, Func, OuterRef, Q, Value
+from django.db.models.functions import Concat
 
+from .audit import Event
 from .catalog import Environment
 from .checks import SHA256
 from .integrations import Integration
@@ -26,6 +28,15 @@ class ReleaseQuerySet(models.QuerySet["Release"]):
     def in_force(self) -> "ReleaseQuerySet":
         """Select the newest release of each integration in each environment."""
         return self.order_by("integration_id", "environment_id", "-number").distinct("integration_id", "environment_id")
+
+    def with_actor(self) -> "ReleaseQuerySet":
+        """Add `is_automatic`: whether the registry made the release. `released_by` is then only responsible for it."""
+        slash = Value("/")
+        path = (OuterRef("integration__slug"), slash, OuterRef("environment__slug"), slash, OuterRef("number"))
+        subject = Concat(Value("integration/"), *path, output_field=models.TextField())
+        kinds = ("release.rolled_back", "release.published")
+        events = Event.objects.filter(subject=subject, kind__in=kinds, actor__isnull=True)
+        return self.annotate(is_automatic=Exists(events))
 
 
 class Release(models.Model):

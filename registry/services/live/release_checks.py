@@ -29,6 +29,8 @@ State = Literal["passed", "failed", "not_checked"]
 HOUR = timedelta(hours=1)
 MAX_NAMED = 5
 
+_NOT_CLOSED = {"open", "half_open", "forced_open"}
+
 
 @dataclass(frozen=True, slots=True)
 class Check:
@@ -130,9 +132,7 @@ def _circuit_breakers(integration: Integration, environment: Environment) -> Che
     if not found:
         text = f"No instance in {environment.name} reports its circuit breakers."
         return Check("circuit_breakers", "not_checked", text)
-    opened = [
-        contract for contract, breakers in found.items() if {each.state for each in breakers} & {"open", "forced_open"}
-    ]
+    opened = [contract for contract, breakers in found.items() if {each.state for each in breakers} & _NOT_CLOSED]
     if opened:
         text = f"Open circuit breakers in {environment.name}: {', '.join(opened)}."
         return Check("circuit_breakers", "failed", text, "Wait until the provider responds again.")

@@ -7,10 +7,7 @@ from datetime import datetime
 from operator import attrgetter
 from typing import Any
 
-from django.db.models import Exists, OuterRef, TextField, Value
-from django.db.models.functions import Concat
-
-from registry.models import Alert, Environment, Event, Integration, RedriveJob, Release, SyntheticCheckOutage
+from registry.models import Alert, Environment, Integration, RedriveJob, Release, SyntheticCheckOutage
 
 
 @dataclass(frozen=True, slots=True)
@@ -32,7 +29,7 @@ def latest(
     limit: int = 20,
 ) -> list[Moment]:
     """Return the last moments, newest first, with one query for each kind."""
-    releases = Release.objects.filter(integration=integration).annotate(is_automatic=_is_automatic())
+    releases = Release.objects.filter(integration=integration).with_actor()
     releases = releases.select_related("revision", "released_by", "environment", "rollout__revision")
     releases = releases.defer("body", "revision__document", "rollout__revision__document")
     outages = SyntheticCheckOutage.objects.filter(synthetic_check__integration=integration)
@@ -63,12 +60,3 @@ def latest(
 
     merged = heapq.merge(*(moments(*each) for each in found), key=lambda each: each.at, reverse=True)
     return [moment for moment, _ in zip(merged, range(limit), strict=False)]
-
-
-def _is_automatic() -> Exists:
-    """Return whether the registry itself made a release. `released_by` is then only the person who is responsible."""
-    slash = Value("/")
-    path = (OuterRef("integration__slug"), slash, OuterRef("environment__slug"), slash, OuterRef("number"))
-    subject = Concat(Value("integration/"), *path, output_field=TextField())
-    kinds = ("release.rolled_back", "release.published")
-    return Exists(Event.objects.filter(subject=subject, kind__in=kinds, actor__isnull=True))

@@ -67,6 +67,9 @@ def test_open_breakers_overrides_and_new_failures_forbid_a_release(
     source = letters.source(approved, letters.broker(place), by=oncall)
     assert "failed" not in of_release(approved, "production").values()
 
+    report(catalog, "production", breakers={"payments-api": Breaker("half_open", timezone.now())})
+    assert of_release(approved, "production")["circuit_breakers"] == "failed"
+
     report(catalog, "production", breakers={"payments-api": Breaker("open", timezone.now())})
     letters.letter(source)
     overrides.begin(approved, place, patch=PATCH, reason="The bank is down", by=oncall)

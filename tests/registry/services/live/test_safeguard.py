@@ -1,5 +1,6 @@
 """Alerts soon after a release: the page offers to roll back, and the registry does so if the design record says so."""
 
+import re
 from datetime import timedelta
 from typing import Any
 
@@ -178,3 +179,5 @@ def test_the_timeline_names_no_person_for_an_automatic_roll_back(second: Integra
     page = text(browse(oncall).get(reverse("monitoring", args=[second.slug])))
     assert "Rolled back: 1.0 just now in Production by the registry" in page
     assert page.count("by the registry") == 1
+    for address in ("/integrations/orders-to-payments/live/", "/environments/production/"):
+        assert re.search(r'"By">\s*the registry\s*<', browse(oncall).get(address).text)
