@@ -20,6 +20,7 @@ from registry.services.authoring import revisions
 from registry.services.monitoring import scenario_results
 
 OPEN = (Revision.State.DRAFT, Revision.State.IN_REVIEW)
+MAX_CONTRACTS_WITH_COLOURED_SCHEMAS = 20
 MAX_SHRUNK_WIDTH = 1_250
 """The maximum width of a diagram that stays legible when scaled to fit the page. Wider diagrams scroll."""
 
@@ -38,6 +39,7 @@ def document(request: HttpRequest, slug: str) -> HttpResponse:
         "record": record,
         "outline": outline.of(record, findings),
         "contracts_kept_seconds": _contracts_kept_seconds(record),
+        "is_large": len(record.contracts) > MAX_CONTRACTS_WITH_COLOURED_SCHEMAS,
         "findings": findings,
         "past": integration.revisions.select_related("created_by").defer("document").order_by("number"),
         # Both diagrams come from the project's own exporters, which escape their text.

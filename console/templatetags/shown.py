@@ -378,3 +378,9 @@ def differs(declaration: Declaration, field: str, shown: Any, *, topic: str = ""
 def release_actor(release: Any) -> str:
     """Show who made a release from `with_actor`."""
     return "the registry" if release.is_automatic else str(release.released_by.name)
+
+
+@register.filter
+def indent_json(text: str) -> SafeString:
+    """Indent JSON without colouring it, which in a large record would add tens of thousands of elements."""
+    return highlight.coloured(text, "json", max_length=0)

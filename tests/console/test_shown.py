@@ -10,11 +10,10 @@ from console import highlight
 from console.changes import Marker
 from console.live import settings_table
 from console.templatetags import shown
-from console.templatetags.contracts import contract_section
 from console.templatetags.definitions import schema_rows
 from registry.definitions import properties
 from registry.diff import Change
-from registry.record.contracts import Contract
+from tests import states
 from tests.wording import wording
 
 
@@ -122,8 +121,11 @@ def test_the_rows_of_a_schema_are_escaped():
 
 
 @pytest.mark.parametrize(("total", "is_coloured"), [(20, True), (21, False)])
-def test_a_large_record_shows_its_folded_schemas_without_colours(total, is_coloured):
-    contract = Contract.model_validate({"operations": [{"request_schema": '{"title":"<img>"}'}]})
-    folded = contract_section("", contract, 1, total).partition("<details")[2].partition("</details>")[0]
+def test_a_large_record_shows_its_folded_schemas_without_colours(client, ann, total, is_coloured):
+    contracts = [{"name": f"api-{n}", "operations": [{"request_schema": '{"title":"<img>"}'}]} for n in range(total)]
+    integration = states.integration({"contracts": contracts}, by=ann)
+    client.force_login(ann)
+    page = client.get(f"/integrations/{integration.slug}/").text
+    folded = page.partition("<summary>JSON Schema</summary>")[2].partition("</details>")[0]
     assert '{\n  "title": "&lt;img&gt;"\n}' in strip_tags(folded)
     assert ("<span" in folded) == is_coloured
