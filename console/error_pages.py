@@ -12,6 +12,7 @@ from django.shortcuts import render
 from django.template import loader
 from django.views.defaults import server_error
 
+from console.requests import PageRequest
 from registry.errors import Conflict, DomainError, Invalid, NotAllowed
 from registry.record.findings import Problem
 
@@ -28,17 +29,17 @@ TOO_LARGE = DomainError(
 )
 
 
-def unreadable(request: HttpRequest, exception: Exception) -> HttpResponse:
+def unreadable(request: PageRequest, exception: Exception) -> HttpResponse:
     """Answer a form or an address that cannot be parsed."""
     if not isinstance(exception, RequestDataTooBig | TooManyFieldsSent):
         return render(request, "400.html", status=HTTPStatus.BAD_REQUEST)
     status = HTTPStatus.REQUEST_ENTITY_TOO_LARGE
-    if request.headers.get("HX-Request"):
+    if request.htmx:
         return HttpResponse(TOO_LARGE.message, status=status, content_type="text/plain")
     return render(request, "400.html", {"refusal": TOO_LARGE}, status=status)
 
 
-def broken(request: HttpRequest) -> HttpResponse:
+def broken(request: PageRequest) -> HttpResponse:
     """Answer an unexpected error. The status is 503 while the database is unavailable, so that clients retry."""
     if not is_database_away(sys.exc_info()[1]):
         return server_error(request)
@@ -77,10 +78,10 @@ class Refusals:
     def __init__(self, respond: Callable[[HttpRequest], HttpResponseBase]) -> None:
         self.respond = respond
 
-    def __call__(self, request: HttpRequest) -> HttpResponseBase:
+    def __call__(self, request: PageRequest) -> HttpResponseBase:
         return self.respond(request)
 
-    def process_exception(self, request: HttpRequest, exception: Exception) -> HttpResponse | None:
+    def process_exception(self, request: PageRequest, exception: Exception) -> HttpResponse | None:
         if not isinstance(exception, DomainError):
             return None
         status = status_of(exception)

@@ -4,7 +4,7 @@ from typing import Any
 
 from django import forms
 
-from registry.errors import Invalid
+from registry.errors import DomainError, Invalid
 
 SLUG_HELP = "Lower-case letters, digits, dots and hyphens. Used in design records and URLs. It can't be changed later."
 MAX_CHOICES = 200
@@ -33,10 +33,13 @@ class NamedField(forms.ModelChoiceField):  # type: ignore[type-arg]  # generic f
         return super().to_python(value.strip().lower() if isinstance(value, str) else value)
 
 
-def put_problems(form: forms.Form, refused: Invalid) -> None:
-    """Add the problems from a service to the form's fields."""
-    for problem in refused.problems:
+def put_problems(form: forms.Form, error: DomainError) -> None:
+    """Show the error of a service on a form, next to the fields that it is about."""
+    if not isinstance(error, Invalid):
+        form.add_error(None, f"{error.message.rstrip('.')}. {error.fix}")
+        return
+    for problem in error.problems:
         name = problem.path.removeprefix("minimums.")
-        name = getattr(form, "said_as", {}).get(name, name)
-        said = f"{problem.message[:1].upper()}{problem.message[1:]}. {problem.fix}"
-        form.add_error(name if name in form.fields else None, said)
+        name = getattr(form, "field_names", {}).get(name, name)
+        text = f"{problem.message[:1].upper()}{problem.message[1:]}. {problem.fix}"
+        form.add_error(name if name in form.fields else None, text)

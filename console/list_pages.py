@@ -4,13 +4,14 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from typing import Any
 
-from django.http import HttpRequest, HttpResponse
+from django.http import HttpResponse
 from django.shortcuts import redirect, render
 from django.urls import reverse
 
 from console import listings
 from console.listings import Listing, ListQuery
 from console.people import signed_in
+from console.requests import PageRequest
 from registry.models import choices
 
 MAX_CHOICES = 200
@@ -30,7 +31,7 @@ class Menu:
 
 
 def answer(
-    request: HttpRequest,
+    request: PageRequest,
     listing: Listing,
     *,
     found: Callable[[ListQuery], dict[str, Any]],
@@ -44,7 +45,7 @@ def answer(
     """
     by = signed_in(request)
     asked = ListQuery.of(listing, request.GET)
-    is_part = request.headers.get("HX-Target") == "found"
+    is_part = request.htmx.target == "found"
     if not is_part and (query := listings.elsewhere(request, asked, by)):
         return redirect(f"{reverse(listing.page)}?{query}")
     part = f"console/lists/{listing.page}.html"

@@ -1,10 +1,11 @@
 """Global search, as a page and as the short list in the dialog that Ctrl-K opens."""
 
-from django.http import HttpRequest, HttpResponse
+from django.http import HttpResponse
 from django.shortcuts import render
 
 from console import navigation
 from console.people import signed_in
+from console.requests import PageRequest
 from registry.search import finder, question
 
 PARTS = {"search-found": "console/search/found.html", "jump-found": "console/search/jump.html"}
@@ -13,8 +14,8 @@ IN_DIALOG = 3
 """The number of results of each kind in the dialog."""
 
 
-def search(request: HttpRequest) -> HttpResponse:
-    part = request.headers.get("HX-Target", "")
+def search(request: PageRequest) -> HttpResponse:
+    part = request.htmx.target or ""
     asked = question.read(request.GET.get("q", ""))
     by = signed_in(request)
     per_kind = IN_DIALOG if part == "jump-found" else finder.PER_KIND

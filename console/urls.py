@@ -35,6 +35,7 @@ from console.live import board, dialects, live, overrides, releases, rollouts
 from console.monitoring import alerts, monitoring, synthetic_checks
 from console.notifications import notices, webhooks
 from console.review import approval_rules, review, signing, threads, verification
+from registry.record.base import SLUG_PATTERN
 
 View = Callable[..., HttpResponseBase]
 
@@ -42,7 +43,7 @@ View = Callable[..., HttpResponseBase]
 class PlainName(StringConverter):
     """The slug of an integration, a system, a team or an environment."""
 
-    regex = "[a-z0-9](?:[a-z0-9.-]*[a-z0-9])?"
+    regex = SLUG_PATTERN
 
 
 class AnyName(StringConverter):

@@ -8,6 +8,7 @@ from django.conf import settings
 from django.http import HttpRequest, HttpResponse, StreamingHttpResponse
 from django.http.response import HttpResponseBase
 from django.shortcuts import render
+from rest_framework.permissions import SAFE_METHODS
 
 from registry import permissions, scoping
 from registry.errors import NotAllowed
@@ -37,7 +38,7 @@ class Access:
             return None
         scoping.admit(request.user)
         assert request.resolver_match is not None
-        if request.method in ("GET", "HEAD", "OPTIONS") or request.resolver_match.route.startswith(PERSONAL_ROUTES):
+        if request.method in SAFE_METHODS or request.resolver_match.route.startswith(PERSONAL_ROUTES):
             return None
         try:
             permissions.require_changer(request.user)

@@ -69,6 +69,7 @@ MIDDLEWARE = [
     "server.middleware.SecurityHeaders",
     "api.monitoring.metrics.CountedRequests",
     "api.problems.ProblemsUnderApi",
+    "django_htmx.middleware.HtmxMiddleware",
     "django.middleware.security.SecurityMiddleware",
     "whitenoise.middleware.WhiteNoiseMiddleware",
     "django.contrib.sessions.middleware.SessionMiddleware",
@@ -78,7 +79,6 @@ MIDDLEWARE = [
     "django.contrib.messages.middleware.MessageMiddleware",
     "django.middleware.clickjacking.XFrameOptionsMiddleware",
     "allauth.account.middleware.AccountMiddleware",
-    "django_htmx.middleware.HtmxMiddleware",
     "server.access.Access",
     "console.error_pages.Refusals",
 ]

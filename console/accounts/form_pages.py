@@ -11,7 +11,7 @@ from django.shortcuts import render
 from django.utils.cache import add_never_cache_headers
 
 from console.forms import put_problems
-from registry.errors import DomainError, Invalid
+from registry.errors import DomainError
 from registry.services.accounts.attempts import TooManyAttempts
 
 Given = dict[str, Any]
@@ -31,10 +31,8 @@ def answer(
     response, wait_seconds = None, 0
     try:
         response = submit(form.cleaned_data) if form.is_valid() else None
-    except Invalid as refused:
-        put_problems(form, refused)
     except DomainError as refused:
-        form.add_error(None, f"{refused.message} {refused.fix}")
+        put_problems(form, refused)
         wait_seconds = refused.wait_seconds if isinstance(refused, TooManyAttempts) else 0
     if response is None:
         shown = {"form": form, "provider": provider_name(), **context()}

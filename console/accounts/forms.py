@@ -49,7 +49,7 @@ class AwayForm(forms.Form):
     """Who signs for an absent user, and when. The dates are whole days in UTC."""
 
     prefix = "away"
-    said_as = {"starts_at": "starts_on", "ends_at": "ends_on"}
+    field_names = {"starts_at": "starts_on", "ends_at": "ends_on"}
     delegate = forms.ModelChoiceField(Person.objects.none(), empty_label="Choose…", label="Who signs for you")
     starts_on = forms.DateField(label="From", widget=forms.DateInput(attrs={"type": "date"}, format="%Y-%m-%d"))
     ends_on = forms.DateField(label="Last day", widget=forms.DateInput(attrs={"type": "date"}, format="%Y-%m-%d"))

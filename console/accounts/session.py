@@ -11,13 +11,14 @@ from django.contrib import auth
 from django.contrib.auth.decorators import login_required
 from django.contrib.auth.views import redirect_to_login
 from django.db import transaction
-from django.http import HttpRequest, HttpResponse, HttpResponseRedirect
+from django.http import HttpResponse, HttpResponseRedirect
 from django.http.response import HttpResponseBase
 from django.urls import reverse
 from django.utils.http import url_has_allowed_host_and_scheme
 from django.views.csrf import csrf_failure
 from django.views.decorators.http import require_POST
 
+from console.requests import PageRequest
 from registry.models import Person
 from registry.services.accounts import sessions
 
@@ -25,7 +26,7 @@ YEAR_SECONDS = 365 * 24 * 60 * 60
 
 
 @transaction.atomic
-def begin(request: HttpRequest, person: Person, method: str) -> None:
+def begin(request: PageRequest, person: Person, method: str) -> None:
     """Sign a user in who has passed all checks. Nothing of the browser's earlier session is kept."""
     request.session.flush()
     auth.login(request, person)
@@ -34,14 +35,14 @@ def begin(request: HttpRequest, person: Person, method: str) -> None:
     sessions.started(by=person, session_key=request.session.session_key, method=method, user_agent=user_agent)
 
 
-def next_page(request: HttpRequest, *, default: str = "home") -> str:
+def next_page(request: PageRequest, *, default: str = "home") -> str:
     """Return the address in the parameter `next`, if it belongs to this site."""
     wanted = request.POST.get("next") or request.GET.get("next", "")
     is_ours = url_has_allowed_host_and_scheme(wanted, {request.get_host()}, require_https=request.is_secure())
     return wanted if is_ours else reverse(default)
 
 
-def site(request: HttpRequest) -> str:
+def site(request: PageRequest) -> str:
     """Return the origin at which the browser has opened the registry."""
     return f"{request.scheme}://{request.get_host()}"
 
@@ -54,8 +55,8 @@ def asked_to_sign_in(view: Callable[..., HttpResponseBase]) -> Callable[..., Htt
     protected = login_required(view)
 
     @functools.wraps(view)
-    def asked(request: HttpRequest, *args: Any, **named: Any) -> HttpResponseBase:
-        if request.headers.get("HX-Request") and not request.user.is_authenticated:
+    def asked(request: PageRequest, *args: Any, **named: Any) -> HttpResponseBase:
+        if request.htmx and not request.user.is_authenticated:
             return HttpResponse("Sign in first.", status=HTTPStatus.UNAUTHORIZED, content_type="text/plain")
         if request.method not in ("GET", "HEAD") and not request.user.is_authenticated:
             return redirect_to_login(page_of_form(request))
@@ -64,7 +65,7 @@ def asked_to_sign_in(view: Callable[..., HttpResponseBase]) -> Callable[..., Htt
     return asked
 
 
-def page_of_form(request: HttpRequest) -> str:
+def page_of_form(request: PageRequest) -> str:
     """Return the address of the page that a form was sent from, or the home page if the browser does not send it."""
     sent_from = request.headers.get("Referer", "")
     is_ours = url_has_allowed_host_and_scheme(sent_from, {request.get_host()}, require_https=request.is_secure())
@@ -73,7 +74,7 @@ def page_of_form(request: HttpRequest) -> str:
     return urlsplit(sent_from)._replace(scheme="", netloc="", fragment="").geturl() or reverse("home")
 
 
-def form_refused(request: HttpRequest, reason: str = "") -> HttpResponse:
+def form_refused(request: PageRequest, reason: str = "") -> HttpResponse:
     """Answer a form without a valid CSRF token. If the session has ended, ask the user to sign in and return to the
     page.
     """
@@ -83,7 +84,7 @@ def form_refused(request: HttpRequest, reason: str = "") -> HttpResponse:
 
 
 @require_POST
-def theme(request: HttpRequest) -> HttpResponse:
+def theme(request: PageRequest) -> HttpResponse:
     """Store the chosen theme in a cookie, so that the server can render pages in that theme from the start."""
     response = HttpResponseRedirect(next_page(request))
     chosen = request.POST.get("theme", "")

@@ -5,7 +5,7 @@ from dataclasses import dataclass, field, replace
 from typing import Any
 
 from django.contrib import messages
-from django.http import Http404, HttpRequest, HttpResponse
+from django.http import Http404, HttpResponse
 from django.shortcuts import redirect, render
 from django.urls import reverse
 from django.views.decorators.cache import never_cache
@@ -15,6 +15,7 @@ from console import fields, subject
 from console.authoring import choices, presence, progress, saving
 from console.comparison import compared
 from console.people import signed_in
+from console.requests import PageRequest
 from registry import permissions
 from registry.errors import Conflict, DomainError
 from registry.merge import Side
@@ -31,7 +32,7 @@ INCOMPLETE = "The form was incomplete and was not saved. This is the saved versi
 class Sheet:
     """One section in the editor: the typed text, its parsed value, and the result of the last action."""
 
-    request: HttpRequest
+    request: PageRequest
     integration: Integration
     draft: Revision
     section: str
@@ -77,14 +78,14 @@ class Sheet:
         return bool(self.reading.problems) or self.document != self.base.document
 
 
-def edit_start(request: HttpRequest, slug: str) -> HttpResponse:
+def edit_start(request: PageRequest, slug: str) -> HttpResponse:
     """Redirect to the first section."""
     return redirect("edit", subject.find(slug).slug, SECTIONS[0])
 
 
 @never_cache
 @require_http_methods(["GET", "HEAD", "POST"])
-def edit(request: HttpRequest, slug: str, section: str) -> HttpResponse:
+def edit(request: PageRequest, slug: str, section: str) -> HttpResponse:
     """Show one section. A POST request saves it, checks it, or adds, moves or removes list items."""
     if section not in SECTIONS:
         raise Http404(section)
@@ -96,7 +97,7 @@ def edit(request: HttpRequest, slug: str, section: str) -> HttpResponse:
     return _page(_fresh(request, integration, draft, section, at=request.GET.get("at", "")))
 
 
-def desk(request: HttpRequest, slug: str) -> tuple[Integration, Revision | None]:
+def desk(request: PageRequest, slug: str) -> tuple[Integration, Revision | None]:
     """Return the integration and the draft that this user may edit, or None if there is none."""
     integration = subject.find(slug)
     draft = integration.current
@@ -107,7 +108,7 @@ def desk(request: HttpRequest, slug: str) -> tuple[Integration, Revision | None]
     return integration, draft if draft.may_change or request.method == "POST" else None
 
 
-def no_draft(request: HttpRequest, integration: Integration, *, status: int = 200) -> HttpResponse:
+def no_draft(request: PageRequest, integration: Integration, *, status: int = 200) -> HttpResponse:
     """Explain why there is no draft to edit, and what to do about it."""
     context = subject.head(integration, by=signed_in(request), tab="design") | {"revision": integration.current}
     context["is_foreign"] = not context["may_edit"] and permissions.may_edit(signed_in(request))
@@ -121,7 +122,7 @@ def without_absent(document: dict[str, Any]) -> dict[str, Any]:
     return {section: value for section, value in document.items() if value not in ({}, [])}
 
 
-def _fresh(request: HttpRequest, integration: Integration, draft: Revision, section: str, *, at: str = "") -> Sheet:
+def _fresh(request: PageRequest, integration: Integration, draft: Revision, section: str, *, at: str = "") -> Sheet:
     """Return the saved section, with the focus on the field at the pointer `at`."""
     value = getattr(draft.record, section)
     base = saving.Base.of(draft, section)
@@ -130,7 +131,7 @@ def _fresh(request: HttpRequest, integration: Integration, draft: Revision, sect
     return Sheet(request, integration, draft, section, base, text, fields.Reading(value), focus)
 
 
-def posted_sheet(request: HttpRequest, integration: Integration, draft: Revision, section: str) -> Sheet | None:
+def posted_sheet(request: PageRequest, integration: Integration, draft: Revision, section: str) -> Sheet | None:
     """Return the section as typed, or None if the form arrived incomplete."""
     base = saving.Base.opened(request.POST.get("base", ""))
     if base is None or "whole" not in request.POST:
@@ -139,7 +140,7 @@ def posted_sheet(request: HttpRequest, integration: Integration, draft: Revision
     return Sheet(request, integration, draft, section, base, text, fields.read(section, text))
 
 
-def _posted(request: HttpRequest, integration: Integration, draft: Revision, section: str) -> HttpResponse:
+def _posted(request: PageRequest, integration: Integration, draft: Revision, section: str) -> HttpResponse:
     if "clash" in request.POST:
         return _chosen(request, integration, draft, section)
     sheet = posted_sheet(request, integration, draft, section)
@@ -190,7 +191,7 @@ def _answer(sheet: Sheet, saved: saving.Saved) -> HttpResponse:
 
 
 def clash_page(
-    request: HttpRequest, integration: Integration, clash: saving.Clash, *, notice: str = ""
+    request: PageRequest, integration: Integration, clash: saving.Clash, *, notice: str = ""
 ) -> HttpResponse:
     """Show both versions of each conflicting field, so that the user can choose one."""
     rows = [
@@ -208,20 +209,20 @@ def clash_page(
     return render(request, "console/authoring/edit_clash.html", context, status=409)
 
 
-def choice(request: HttpRequest, clash: saving.Clash) -> dict[str, Side] | None:
+def choice(request: PageRequest, clash: saving.Clash) -> dict[str, Side] | None:
     """Return the chosen side for each field, or None if a choice is missing."""
     sides = {each.path: _side(request, place) for place, each in enumerate(clash.merged.conflicts)}
     taken = {path: side for path, side in sides.items() if side is not None}
     return taken if len(taken) == len(sides) else None
 
 
-def _side(request: HttpRequest, place: int) -> Side | None:
+def _side(request: PageRequest, place: int) -> Side | None:
     side = request.POST.get("all") or request.POST.get(f"take-{place}")
     sides: dict[str | None, Side] = {"mine": "mine", "theirs": "theirs"}
     return sides.get(side)
 
 
-def _chosen(request: HttpRequest, integration: Integration, draft: Revision, section: str) -> HttpResponse:
+def _chosen(request: PageRequest, integration: Integration, draft: Revision, section: str) -> HttpResponse:
     clash = saving.reopened(draft, section, request.POST["clash"], by=signed_in(request))
     if clash is None:
         return _page(replace(_fresh(request, integration, draft, section), notice=INCOMPLETE), status=400)
@@ -235,7 +236,7 @@ def _chosen(request: HttpRequest, integration: Integration, draft: Revision, sec
 
 
 @require_http_methods(["GET", "HEAD", "POST"])
-def rename(request: HttpRequest, slug: str) -> HttpResponse:
+def rename(request: PageRequest, slug: str) -> HttpResponse:
     """Replace the old name of a renamed topic everywhere in the record, after showing the user where it is used."""
     integration, draft = desk(request, slug)
     if draft is None or not draft.may_change:
@@ -313,7 +314,7 @@ def _kept(sealed: str) -> tuple[Any, int]:
 def _page(sheet: Sheet, *, status: int = 200, part: str = "", only: str = "") -> HttpResponse:
     """Render the whole page, or only `part` of it for htmx."""
     context = shown(sheet)
-    if not (part and sheet.request.headers.get("HX-Request")):
+    if not (part and sheet.request.htmx):
         context["others"] = presence.arrive(sheet.draft, sheet.section, signed_in(sheet.request))
         context["choices"] = choices.of(fields.choices_in(fields.section_spec(sheet.section).inner), sheet.record)
         return render(sheet.request, "console/authoring/edit.html", context, status=status)

@@ -10,7 +10,7 @@ from console import subject
 from console.forms import put_problems
 from console.people import signed_in
 from registry import permissions
-from registry.errors import Conflict, Invalid
+from registry.errors import Conflict, DomainError, Invalid
 from registry.models import FollowedSource, Integration, Person
 from registry.services.authoring import followed_sources, uploads
 from registry.services.authoring.description_updates import Selection
@@ -65,10 +65,9 @@ def _followed(form: SourceForm, integration: Integration, by: Person) -> Followe
     try:
         return followed_sources.follow(integration, **given, selection=selection, by=by)
     except (Invalid, Conflict) as refused:
-        if isinstance(refused, Invalid) and refused.problems[0].path in form.fields:
-            put_problems(form, refused)
-        else:
-            form.add_error(None, f"{refused.message.rstrip('.')}. {refused.fix}")
+        is_about_field = isinstance(refused, Invalid) and refused.problems[0].path in form.fields
+        # Other problems are in the files, and only the error's own message names the file.
+        put_problems(form, refused if is_about_field else DomainError(refused.message, refused.fix))
     return None
 
 

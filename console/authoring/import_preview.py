@@ -16,6 +16,7 @@ from registry.importers import Description, Folder, Imported, ImportOptions, Not
 from registry.merge import Conflict, Side
 from registry.models import Revision, System, Upload
 from registry.record import SECTIONS, DesignRecord, documents, labels
+from registry.record.base import is_slug
 from registry.record.findings import Finding, InvalidRecord, Severity
 from registry.services.authoring import uploads
 
@@ -192,7 +193,7 @@ def preview(upload: Upload, answers: Answers | None, draft: Revision | None) -> 
 
 def suggested(name: str) -> str:
     """Return a slug made from a name, or the name itself if it is a valid slug."""
-    if re.fullmatch(r"[a-z0-9](?:[a-z0-9.-]{0,98}[a-z0-9])?", name):
+    if is_slug(name):
         return name
     return names.slug(name)
 

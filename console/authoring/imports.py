@@ -7,7 +7,7 @@ from typing import Any
 
 from django.contrib import messages
 from django.db import transaction
-from django.http import Http404, HttpRequest, HttpResponse
+from django.http import Http404, HttpResponse
 from django.shortcuts import redirect, render
 from django.urls import reverse
 from django.views.decorators.http import require_http_methods, require_safe
@@ -17,6 +17,7 @@ from console.authoring.editor import desk, no_draft
 from console.authoring.import_preview import Answers, FileLines, Preview
 from console.comparison import compared
 from console.people import signed_in
+from console.requests import PageRequest
 from console.uploads import uploaded
 from registry import importers, permissions
 from registry.errors import Conflict, DomainError, Invalid
@@ -53,7 +54,7 @@ class Brought:
     excerpt: Excerpt | None = None
 
 
-def received(request: HttpRequest) -> Brought:
+def received(request: PageRequest) -> Brought:
     """Store the uploaded file or the pasted text."""
     text, chosen = request.POST.get("text", "").replace("\r\n", "\n"), request.POST.get("format", "")
     filename, content = "", b""
@@ -92,7 +93,7 @@ def _excerpt(message: str, lines: list[str]) -> Excerpt | None:
 
 
 @require_http_methods(["GET", "HEAD", "POST"])
-def new(request: HttpRequest, upload: uuid.UUID) -> HttpResponse:
+def new(request: PageRequest, upload: uuid.UUID) -> HttpResponse:
     """Preview a new integration made from a file, and ask for what the file does not contain."""
     kept = _kept(request, upload)
     if kept is None:
@@ -105,7 +106,7 @@ def new(request: HttpRequest, upload: uuid.UUID) -> HttpResponse:
     return _created(request, shown) if _is_decided(request) else _page(request, kept, shown, said)
 
 
-def _created(request: HttpRequest, shown: Preview) -> HttpResponse:
+def _created(request: PageRequest, shown: Preview) -> HttpResponse:
     said = shown.answers
     try:
         with transaction.atomic():
@@ -141,7 +142,7 @@ def _next(errors: list[Finding]) -> str:
 
 
 @require_http_methods(["GET", "HEAD", "POST"])
-def bring(request: HttpRequest, slug: str) -> HttpResponse:
+def bring(request: PageRequest, slug: str) -> HttpResponse:
     """Choose or paste a file to import into a draft."""
     integration, draft = desk(request, slug)
     if draft is None:
@@ -154,7 +155,7 @@ def bring(request: HttpRequest, slug: str) -> HttpResponse:
 
 
 @require_http_methods(["GET", "HEAD", "POST"])
-def into(request: HttpRequest, slug: str, upload: uuid.UUID) -> HttpResponse:
+def into(request: PageRequest, slug: str, upload: uuid.UUID) -> HttpResponse:
     """Preview what a file would change in a draft."""
     integration, draft = desk(request, slug)
     if draft is None:
@@ -170,7 +171,7 @@ def into(request: HttpRequest, slug: str, upload: uuid.UUID) -> HttpResponse:
     return _taken(request, shown, draft) if _is_decided(request) else _page(request, kept, shown, said, draft)
 
 
-def _taken(request: HttpRequest, shown: Preview, draft: Revision) -> HttpResponse:
+def _taken(request: PageRequest, shown: Preview, draft: Revision) -> HttpResponse:
     """Save the import like any edit. Nothing is saved if the draft changed after the preview."""
     changes, slug, by = shown.changes, draft.integration.slug, signed_in(request)
     try:
@@ -196,26 +197,26 @@ def _taken(request: HttpRequest, shown: Preview, draft: Revision) -> HttpRespons
 # --- the pages --------------------------------------------------------------------------------------------------------
 
 
-def _is_decided(request: HttpRequest) -> bool:
+def _is_decided(request: PageRequest) -> bool:
     """Whether the user pressed the submit button. When htmx refreshes the preview, it also sends the last pressed
     button.
     """
-    return "create" in request.POST and "HX-Request" not in request.headers
+    return "create" in request.POST and not request.htmx
 
 
-def _kept(request: HttpRequest, key: uuid.UUID) -> Upload | None:
+def _kept(request: PageRequest, key: uuid.UUID) -> Upload | None:
     by = signed_in(request)
     permissions.require_importer(by)
     kept = uploads.find(key, by=by)
     return kept if kept and any(each.name == kept.format for each in importers.IMPORTERS) else None
 
 
-def _gone(request: HttpRequest, again: str) -> HttpResponse:
+def _gone(request: PageRequest, again: str) -> HttpResponse:
     return render(request, "console/authoring/import/gone.html", {"again": again}, status=404)
 
 
 def _page(
-    request: HttpRequest,
+    request: PageRequest,
     upload: Upload,
     shown: Preview | None,
     said: Answers | None,
@@ -266,7 +267,7 @@ def _shown(shown: Preview, draft: Revision | None) -> dict[str, Any]:
 
 
 @require_safe
-def source(request: HttpRequest, upload: uuid.UUID) -> HttpResponse:
+def source(request: PageRequest, upload: uuid.UUID) -> HttpResponse:
     """Show the lines of the file around a given line, each with how it was imported."""
     kept = _kept(request, upload)
     if kept is None:

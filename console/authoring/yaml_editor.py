@@ -4,7 +4,7 @@ from dataclasses import dataclass, replace
 from typing import Any
 
 from django.contrib import messages
-from django.http import HttpRequest, HttpResponse, JsonResponse
+from django.http import HttpResponse, JsonResponse
 from django.shortcuts import redirect, render
 from django.template.loader import render_to_string
 from django.views.decorators.http import require_http_methods
@@ -13,6 +13,7 @@ from console.authoring import presence, progress, saving, yaml_marks
 from console.authoring.autosave import YAML
 from console.authoring.editor import INCOMPLETE, SETTLED, choice, clash_page, desk, no_draft
 from console.people import signed_in
+from console.requests import PageRequest
 from registry.errors import Conflict, DomainError
 from registry.models import Integration, Revision
 from registry.quantities.plurals import counted
@@ -28,7 +29,7 @@ MAX_NUMBERED = 5_000
 class Source:
     """The record's text in the editor, and the saved version that it is based on."""
 
-    request: HttpRequest
+    request: PageRequest
     integration: Integration
     draft: Revision
     base: saving.Base
@@ -42,11 +43,11 @@ class Source:
     @property
     def is_for_script(self) -> bool:
         """Whether the request is from static/js/yaml.js, which expects a response without the page around it."""
-        return bool(self.request.headers.get("HX-Request"))
+        return bool(self.request.htmx)
 
 
 @require_http_methods(["GET", "HEAD", "POST"])
-def edit_yaml(request: HttpRequest, slug: str) -> HttpResponse:
+def edit_yaml(request: PageRequest, slug: str) -> HttpResponse:
     """Edit the whole document as text. A POST request saves or checks it."""
     integration, draft = desk(request, slug)
     if draft is None:

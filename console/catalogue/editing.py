@@ -10,9 +10,10 @@ from django.http import HttpRequest, HttpResponse
 from django.shortcuts import get_object_or_404, redirect, render
 
 from console.catalogue.forms import EnvironmentForm, SystemForm, TeamForm
+from console.forms import put_problems
 from console.people import signed_in
 from registry import permissions
-from registry.errors import DomainError, Invalid, NotAllowed
+from registry.errors import DomainError, NotAllowed
 from registry.models import Environment, System, Team
 from registry.services.catalogue import entries
 
@@ -51,10 +52,6 @@ def _saved(form: forms.Form, save: Callable[..., Any], by: Any) -> bool:
     """Save the form. Return whether it was accepted; otherwise, the problems are added to the fields."""
     try:
         save(**form.cleaned_data, by=by)
-    except Invalid as refused:
-        for problem in refused.problems:
-            field = problem.path if problem.path in form.fields else None
-            form.add_error(field, f"{problem.message.capitalize()}. {problem.fix}")
-    except DomainError as refused:
-        form.add_error(None, f"{refused.message} {refused.fix}")
+    except DomainError as error:
+        put_problems(form, error)
     return form.is_valid()

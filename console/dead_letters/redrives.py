@@ -8,7 +8,7 @@ from typing import Any
 from uuid import uuid4
 
 from django.contrib import messages
-from django.http import HttpRequest, HttpResponse, QueryDict
+from django.http import HttpResponse, QueryDict
 from django.shortcuts import get_object_or_404, redirect, render
 from django.utils import timezone
 from django.views.decorators.cache import never_cache
@@ -20,6 +20,7 @@ from console.error_pages import problems_of, sentences, status_of
 from console.listings import MAX_CURSOR_LENGTH, plain
 from console.numbers import number
 from console.people import signed_in
+from console.requests import PageRequest
 from registry import permissions
 from registry.dead_letters import actions, edits
 from registry.dead_letters.redrives import jobs
@@ -52,7 +53,7 @@ Act = Callable[[RedriveJob, Person, str], str]
 
 @never_cache
 @require_http_methods(["GET", "HEAD", "POST"])
-def new(request: HttpRequest, source: int) -> HttpResponse:
+def new(request: PageRequest, source: int) -> HttpResponse:
     """Show the plan. A POST request recalculates it, or starts the redrive if the plan has not changed."""
     by, held = signed_in(request), _source(source)
     selector, posted = LetterFilters.of(request.GET, held).selector(held, by), request.POST
@@ -86,7 +87,7 @@ def new(request: HttpRequest, source: int) -> HttpResponse:
 
 @never_cache
 @require_http_methods(["GET", "HEAD", "POST"])
-def redrive(request: HttpRequest, job: int) -> HttpResponse:
+def redrive(request: PageRequest, job: int) -> HttpResponse:
     """Show the progress of a redrive and the available actions. The page refreshes every few seconds until it ends."""
     by = signed_in(request)
     held = get_object_or_404(RedriveJob.objects.select_related(*_WITH), pk=job)
@@ -98,7 +99,7 @@ def redrive(request: HttpRequest, job: int) -> HttpResponse:
             refused = problem
         else:
             return redirect(request.get_full_path())
-    is_part = request.headers.get("HX-Target") == "redrive"
+    is_part = request.htmx.target == "redrive"
     template = (
         "console/dead_letters/redrives/standing.html" if is_part else "console/dead_letters/redrives/redrive.html"
     )
@@ -108,7 +109,7 @@ def redrive(request: HttpRequest, job: int) -> HttpResponse:
     return render(request, template, context, status=status_of(refused) if refused else HTTPStatus.OK)
 
 
-def all_redrives(request: HttpRequest) -> HttpResponse:
+def all_redrives(request: PageRequest) -> HttpResponse:
     """List the redrives that wait for this user first, then the active ones, then the finished ones."""
     by = signed_in(request)
     listed = RedriveJob.objects.listing()
@@ -187,7 +188,7 @@ def _edits(held: DeadLetterSource, selector: Selector) -> list[PayloadEdit]:
     return list(edits.newest(chosen)[:MAX_NAMED])
 
 
-def _standing(request: HttpRequest, held: RedriveJob, by: Person) -> dict[str, Any]:
+def _standing(request: PageRequest, held: RedriveJob, by: Person) -> dict[str, Any]:
     progress = jobs.progress(held)
     parts, outcomes = redrive_progress.parts(progress), redrive_progress.outcomes(progress)
     labels = {each.state: each.label for each in (*parts, *outcomes)} | {EDITED: "Edited"}

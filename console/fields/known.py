@@ -4,7 +4,7 @@ import re
 from typing import Any, get_args
 
 from registry import names
-from registry.record.base import Part
+from registry.record.base import Part, is_slug
 from registry.record.contracts import BaseUrl, Contract, Method, Operation
 from registry.record.events import Event
 from registry.record.monitoring import Sampling
@@ -32,7 +32,6 @@ CHOICES: dict[tuple[type[Part], str], str] = {
 }
 """The suggestions for a field. Other names can be typed, too."""
 METHOD = re.compile(rf"({'|'.join(get_args(Method))})\s+(?=\S)", re.IGNORECASE)
-_PLAIN = re.compile(r"[a-z0-9](?:[a-z0-9.-]*[a-z0-9])?")
 
 
 def apart(part: type[Part], data: dict[str, Any]) -> dict[str, Any]:
@@ -60,4 +59,4 @@ def within_base(part: type[Part], data: dict[str, Any]) -> dict[str, Any]:
 def as_slug(text: str) -> str:
     """Convert a name such as `Web Shop` to `web-shop`. Names that are valid or cannot be converted stay unchanged."""
     typed = text.strip()
-    return typed if not typed or _PLAIN.fullmatch(typed) else names.slug(typed) or text
+    return typed if not typed or is_slug(typed) else names.slug(typed) or text

@@ -2,10 +2,11 @@
 
 from dataclasses import dataclass
 
-from django.http import HttpRequest, HttpResponse
+from django.http import HttpResponse
 from django.shortcuts import render
 
 from console.listings import MAX_CURSOR_LENGTH, plain
+from console.requests import PageRequest
 from registry.models import Environment, Integration, Override, Page, Release, ScheduledRelease, keyset
 from registry.services.live import board
 
@@ -24,7 +25,7 @@ class Cell:
     is_overridden: bool
 
 
-def everything(request: HttpRequest) -> HttpResponse:
+def everything(request: PageRequest) -> HttpResponse:
     """Show the page, or for htmx only the table, which refreshes every few seconds."""
     show = "look" if request.GET.get("show") == "look" else "all"
     words = plain(request.GET.get("q", ""))
@@ -35,7 +36,7 @@ def everything(request: HttpRequest) -> HttpResponse:
     page = keyset(found, order="name", cursor=cursor, size=MAX_ROWS)
     places = list(Environment.objects.all()[:MAX_SIDE_BY_SIDE])
     context = {"page": page, "places": places, "rows": _rows(page, places), "show": show, "q": words}
-    if request.headers.get("HX-Target") == "board":
+    if request.htmx.target == "board":
         return render(request, "console/live/everything.html", context)
     overrides = Override.objects.select_related("integration", "environment", "begun_by")
     scheduled = ScheduledRelease.objects.waiting().select_related("integration", "environment", "revision")

@@ -3,12 +3,13 @@
 import json
 from typing import Any
 
-from django.http import HttpRequest, HttpResponse
+from django.http import HttpResponse
 from django.shortcuts import render
 
 from console import subject
 from console.live import settings_table
 from console.people import signed_in
+from console.requests import PageRequest
 from registry import permissions
 from registry.models import Alert, Integration, Override, Person, Release
 from registry.services.live import board, safeguard
@@ -19,7 +20,7 @@ MAX_INSTANCES = 50
 MAX_ALERTS = 10
 
 
-def live(request: HttpRequest, slug: str) -> HttpResponse:
+def live(request: PageRequest, slug: str) -> HttpResponse:
     """Show the page, or for htmx only the table, which refreshes every few seconds."""
     integration = subject.find(slug)
     served = board.everywhere(integration)
@@ -33,7 +34,7 @@ def live(request: HttpRequest, slug: str) -> HttpResponse:
         "most_instances": MAX_INSTANCES,
         **(_reported(integration, shown) if shown else {}),
     }
-    if request.headers.get("HX-Target") == "board":
+    if request.htmx.target == "board":
         return render(request, "console/live/board.html", context)
     by = signed_in(request)
     past = (

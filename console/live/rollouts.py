@@ -3,14 +3,16 @@
 from http import HTTPStatus
 
 from django.contrib import messages
-from django.http import HttpRequest, HttpResponse
+from django.http import HttpResponse
 from django.shortcuts import get_object_or_404, redirect, render
 from django.views.decorators.http import require_http_methods
+from django_htmx.http import HttpResponseClientRefresh
 
 from console import subject
 from console.error_pages import problems_of, status_of
 from console.live.release_comparison import difference
 from console.people import signed_in
+from console.requests import PageRequest
 from registry import permissions
 from registry.errors import DomainError
 from registry.models import Release, Rollout
@@ -19,12 +21,12 @@ from registry.services.live import rollouts
 
 
 @require_http_methods(["GET", "HEAD", "POST"])
-def rollout(request: HttpRequest, slug: str, key: int) -> HttpResponse:
+def rollout(request: PageRequest, slug: str, key: int) -> HttpResponse:
     """Show the page, or for htmx only the progress. When the rollout has ended, htmx reloads the page."""
     found = get_object_or_404(Rollout.objects.with_related(), integration__slug=slug, pk=key)
-    if request.headers.get("HX-Target") == "progress":
+    if request.htmx.target == "progress":
         if not found.is_running:
-            return HttpResponse(headers={"HX-Refresh": "true"})
+            return HttpResponseClientRefresh()
         return render(request, "console/live/rollout_progress.html", {"rollout": found})
     by, status = signed_in(request), HTTPStatus.OK
     problems: list[Problem] = []

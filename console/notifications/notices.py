@@ -2,7 +2,7 @@
 
 from django.contrib import messages
 from django.contrib.auth.views import redirect_to_login
-from django.http import HttpRequest, HttpResponse
+from django.http import HttpResponse
 from django.shortcuts import get_object_or_404, redirect, render
 from django.urls import reverse
 from django.views.decorators.http import require_POST, require_safe
@@ -11,6 +11,7 @@ from console.accounts.account import page as account_page
 from console.accounts.forms import AwayForm
 from console.forms import put_problems
 from console.people import signed_in
+from console.requests import PageRequest
 from registry.errors import Invalid
 from registry.models import Delegation, Notice, keyset
 from registry.services.accounts import delegations, preferences
@@ -21,7 +22,7 @@ STOP_POLLING = 286
 """The HTTP status that tells htmx to insert the response and stop polling."""
 
 
-def notices(request: HttpRequest) -> HttpResponse:
+def notices(request: PageRequest) -> HttpResponse:
     """List the user's notices, newest first. A POST request marks some or all of them as read."""
     by = signed_in(request)
     if request.method == "POST":
@@ -33,7 +34,7 @@ def notices(request: HttpRequest) -> HttpResponse:
 
 
 @require_safe
-def opened(request: HttpRequest, key: int) -> HttpResponse:
+def opened(request: PageRequest, key: int) -> HttpResponse:
     """Mark a notice as read, and redirect to its subject."""
     by = signed_in(request)
     notice = get_object_or_404(Notice, pk=key, person=by)
@@ -42,12 +43,12 @@ def opened(request: HttpRequest, key: int) -> HttpResponse:
 
 
 @require_safe
-def count(request: HttpRequest) -> HttpResponse:
+def count(request: PageRequest) -> HttpResponse:
     """Return the number of unread notices. The page loads it separately, so as not to wait for it.
 
     A user whose session has ended is told so once. This is not an error, because only this background request failed.
     """
-    if not request.user.is_authenticated and "HX-Request" not in request.headers:
+    if not request.user.is_authenticated and not request.htmx:
         return redirect_to_login(reverse("notices"))
     if not request.user.is_authenticated:
         return render(request, "console/notifications/notices_ended.html", status=STOP_POLLING)
@@ -57,7 +58,7 @@ def count(request: HttpRequest) -> HttpResponse:
 
 
 @require_POST
-def mail(request: HttpRequest) -> HttpResponse:
+def mail(request: PageRequest) -> HttpResponse:
     """Turn notices by e-mail on or off."""
     wanted = "wants_mail" in request.POST
     preferences.choose_mail(signed_in(request), wanted=wanted)
@@ -66,7 +67,7 @@ def mail(request: HttpRequest) -> HttpResponse:
 
 
 @require_POST
-def away(request: HttpRequest) -> HttpResponse:
+def away(request: PageRequest) -> HttpResponse:
     """Delegate the user's signatures to someone else."""
     by = signed_in(request)
     form = AwayForm(request.POST, by=by)
@@ -83,7 +84,7 @@ def away(request: HttpRequest) -> HttpResponse:
 
 
 @require_POST
-def end(request: HttpRequest, key: int) -> HttpResponse:
+def end(request: PageRequest, key: int) -> HttpResponse:
     """End a delegation now."""
     held = get_object_or_404(Delegation.objects.select_related("holder", "delegate"), pk=key)
     delegations.end_delegation(held, by=signed_in(request))
@@ -93,7 +94,7 @@ def end(request: HttpRequest, key: int) -> HttpResponse:
     return redirect("account")
 
 
-def _unread(request: HttpRequest) -> int:
+def _unread(request: PageRequest) -> int:
     found = Notice.objects.filter(person=signed_in(request), read_at__isnull=True)
     return found[: MAX_COUNTED + 1].count()
 

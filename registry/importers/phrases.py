@@ -7,6 +7,7 @@ from http.client import responses
 from typing import Any, Literal, get_args
 
 from ..record import labels
+from ..record.base import is_slug
 from ..record.monitoring import Channel
 from ..record.parties import PartyRole
 from ..record.policy import LimitAction
@@ -69,7 +70,7 @@ def name(text: str | None) -> str | None:
     """Return a valid slug unchanged, and convert other names to one."""
     if text is None or text.lower() in _UNKNOWN or identifier(text) is None:
         return None
-    return text if re.fullmatch(r"[a-z0-9](?:[a-z0-9.-]*[a-z0-9])?", text) else kebab(text)
+    return text if is_slug(text) else kebab(text)
 
 
 def exact(kind: Any, text: str) -> str | None:

@@ -162,12 +162,20 @@ def _at_most_hundred(text: str) -> str:
 Line = Annotated[str, Field(max_length=300), AfterValidator(_one_line)]
 Prose = Annotated[str, BeforeValidator(_unix_lines), Field(max_length=20_000), AfterValidator(_printable)]
 Code = Annotated[str, BeforeValidator(_unix_lines), Field(max_length=200_000), AfterValidator(_printable)]
+SLUG_PATTERN = r"[a-z0-9](?:[a-z0-9.-]*[a-z0-9])?"
+MAX_SLUG_LENGTH = 100
+
+
+def is_slug(text: str) -> bool:
+    return len(text) <= MAX_SLUG_LENGTH and re.fullmatch(SLUG_PATTERN, text) is not None
+
+
 Slug = Annotated[
     str,
-    Field(max_length=100),
+    Field(max_length=MAX_SLUG_LENGTH),
     matching(
         "slug",
-        r"[a-z0-9](?:[a-z0-9.-]*[a-z0-9])?",
+        SLUG_PATTERN,
         "is not a valid name",
         "Use lower-case letters, digits, dots and hyphens, such as payments-api.",
     ),

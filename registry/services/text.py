@@ -3,6 +3,7 @@
 import re
 
 from registry.errors import Invalid
+from registry.record.base import is_slug
 from registry.record.characters import told
 from registry.record.findings import Problem
 
@@ -11,7 +12,6 @@ MAX_PROSE_LENGTH = 20_000
 MAX_REMARK_LENGTH = 500
 _UNPRINTABLE = re.compile("[\x00-\x08\x0b\x0c\x0e-\x1f\x7f\ud800-\udfff]")
 _UNKEEPABLE = re.compile("[\x00\ud800-\udfff]")
-_SLUG = re.compile(r"[a-z0-9](?:[a-z0-9.-]*[a-z0-9])?")
 
 
 class Reading:
@@ -46,7 +46,7 @@ class Reading:
     def slug(self, path: str, value: str, *, reserved: frozenset[str] = frozenset()) -> str:
         """Validate a name that is used in URLs."""
         text = value.strip()
-        if not _SLUG.fullmatch(text) or len(text) > 100:
+        if not is_slug(text):
             self.refuse(
                 path, "is not a valid name", "Use lower-case letters, digits, dots and hyphens, such as payments-api."
             )

@@ -7,13 +7,13 @@ from typing import Any, NamedTuple
 
 from ... import names
 from ...record import characters
+from ...record.base import is_slug
 from ..base import Description
 from ..files import refuse
 from ..fitting import line
 
 MAX_INTEGRATIONS = 1_000
 MAX_NAMES = 2_000
-_SLUG = re.compile(r"[a-z0-9](?:[a-z0-9.-]{0,98}[a-z0-9])?")
 
 
 class Place(NamedTuple):
@@ -36,7 +36,7 @@ def title(value: Any) -> str:
 
 
 def slug_of(name: str, place: Place) -> str:
-    slug = name if _SLUG.fullmatch(name) else names.slug(name)
+    slug = name if is_slug(name) else names.slug(name)
     if not slug:
         refuse(
             f"{place.position}: no short name can be made from “{name[:80]}”",
