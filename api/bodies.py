@@ -1,6 +1,5 @@
 """Request bodies of limited size, and JSON and YAML renderers."""
 
-import codecs
 import re
 from collections.abc import Mapping
 from typing import Any, Literal, TypeVar
@@ -13,6 +12,7 @@ from rest_framework.renderers import BaseRenderer, JSONRenderer
 from rest_framework.request import Request
 
 from api.problems import Refused
+from registry.definitions.files import find_codec
 from registry.record.characters import escaped, is_plain
 from registry.record.findings import InvalidRecord, Problem
 from registry.untrusted import parse_untrusted
@@ -71,10 +71,7 @@ def content(request: HttpRequest, max_size: int = MAX_BODY_SIZE) -> bytes:
 def in_utf8(request: HttpRequest, body: bytes) -> bytes:
     """Return the body in UTF-8, converted from the encoding in its Content-Type. Refuse unsupported encodings."""
     named = (request.content_params or {}).get("charset", "utf-8")
-    try:
-        codec = codecs.lookup(named).name if named.isascii() else ""
-    except (LookupError, ValueError):
-        codec = ""
+    codec = find_codec(named)
     if not ENCODINGS.fullmatch(codec):
         raise Refused("unsupported-type", f"{named[:40]!r} is not a supported encoding.", fix="Send UTF-8.")
     try:

@@ -169,8 +169,12 @@ def fits(definition: Definition) -> bool:
 
 def encoding_flaw(name: str) -> str:
     """Return the problem with an unknown encoding, or an empty string for a known one."""
+    return "" if find_codec(name) else f"{name[:40]} is not a known encoding"
+
+
+def find_codec(name: str) -> str:
+    """Return Python's name for an encoding, or "" if it has none."""
     try:
-        is_known = name.isascii() and bool(codecs.lookup(name))
+        return codecs.lookup(name).name if name.isascii() else ""
     except (LookupError, ValueError):
-        is_known = False
-    return "" if is_known else f"{name[:40]} is not a known encoding"
+        return ""

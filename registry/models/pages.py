@@ -2,6 +2,7 @@
 
 import base64
 import json
+import re
 from collections.abc import Iterable
 from dataclasses import dataclass
 from datetime import UTC, datetime, timedelta
@@ -20,6 +21,7 @@ Row = TypeVar("Row", bound=models.Model)
 Item = TypeVar("Item")
 Contra = TypeVar("Contra", contravariant=True)
 MAX_CURSOR_LENGTH = 2_000
+_CURSOR = re.compile(rf"[A-Za-z0-9_=-]{{1,{MAX_CURSOR_LENGTH}}}")
 NEARBY = 5_000
 """The number of rows that are checked one by one before an index is used, which takes about 10 ms."""
 
@@ -155,7 +157,7 @@ def _write(order: str, value: Any, key: int, *, backward: bool) -> str:
 
 def _read(cursor: str, model: type[models.Model], field: str, order: str) -> tuple[bool, tuple[Any, int]]:
     try:
-        if len(cursor) > MAX_CURSOR_LENGTH or "+" in cursor or "/" in cursor:
+        if not _CURSOR.fullmatch(cursor):
             raise ValueError
         text = base64.urlsafe_b64decode(cursor.encode("ascii") + b"=" * (-len(cursor) % 4))
         written_for, backward, value, key = json.loads(text)
