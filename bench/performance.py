@@ -6,6 +6,7 @@ from pathlib import Path
 from server.places import PROJECT
 
 PAGE = PROJECT / "docs" / "reference" / "performance.md"
+DETAILS = PROJECT / "bench" / "results.md"
 
 
 def write(section: str, text: str, page: Path = PAGE) -> None:
