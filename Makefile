@@ -29,7 +29,7 @@ format:
 	@$(PY) manage.py install
 	@.venv/bin/ruff format -q .
 	@.venv/bin/ruff check -q --fix .
-	@git ls-files -z 'templates/*.html' | xargs -0 -r .venv/bin/djade --target-version 5.2
+	@.venv/bin/djangofmt -q templates
 
 # Write hashes for all platforms, without index URLs. Keep extras, because an older pip would otherwise install the
 # latest version of a package with extras.

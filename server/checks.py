@@ -17,7 +17,7 @@ def commands() -> dict[str, list[str]]:
         "format": [tool("ruff"), "format", "--quiet", "--check", "."],
         "types": [tool("mypy"), *[each for each in TYPED if (PROJECT / each).exists()]],
         "layers": [tool("lint-imports")],
-        "templates": [tool("djade"), "--check", "--target-version", "5.2", *templates()],
+        "templates": [tool("djangofmt"), "--check", "templates"],
         "settings": [*django, "check", "--fail-level", "WARNING"],
         "migrations": [*django, "makemigrations", "--check", "--dry-run"],
         "API description": [*django, "spectacular", "--fail-on-warn", "--validate", "--file", os.devnull],
@@ -26,10 +26,6 @@ def commands() -> dict[str, list[str]]:
 
 def tool(name: str) -> str:
     return str(VENV / "bin" / name)
-
-
-def templates() -> list[str]:
-    return sorted(str(path.relative_to(PROJECT)) for path in (PROJECT / "templates").rglob("*.html"))
 
 
 def main() -> int:

@@ -1,11 +1,11 @@
-"""Writes what follows from the code: the table of settings, Compose's list of them, and the list of licences."""
+"""Writes what follows from the code: the references of settings, fields and licences, and Compose's settings."""
 
 import ast
 import re
 from collections.abc import Iterator
 from functools import cache
 
-from server import sbom
+from server import record_reference, sbom
 from server.places import PROJECT
 from server.variables import VARIABLES
 
@@ -68,5 +68,7 @@ def _replaced(file: str, pattern: str, new: str) -> dict[str, str]:
 
 
 if __name__ == "__main__":
-    for path, content in (settings_files() | licences_file()).items():
+    for path, content in (
+        settings_files() | licences_file() | {record_reference.PAGE: record_reference.build_page()}
+    ).items():
         (PROJECT / path).write_text(content, "utf-8")

@@ -33,7 +33,7 @@ def main() -> int:
     text = "\n".join(report(rates, found, asked, load))
     print(text)
     if asked.write:
-        performance.write("bench.letters", text)
+        performance.write("bench.letters", text, performance.DETAILS)
     more = [name for name, counts in queries(found).items() if len(set(counts)) > 1]
     for name in more:
         print(f"More queries where there is more: {name}")
@@ -48,7 +48,7 @@ def read_arguments() -> argparse.Namespace:
     parser.add_argument("--letters", type=int, default=2_000, help="how many are taken in and sent in each round")
     parser.add_argument("--rounds", type=int, default=3, help="how often at each broker, in turns; 0 leaves them out")
     parser.add_argument("--brokers", nargs="+", help="only these, such as Kafka")
-    parser.add_argument("--write", action="store_true", help="write the results to docs/reference/performance.md")
+    parser.add_argument("--write", action="store_true", help="write the results to bench/results.md")
     return parser.parse_args()
 
 
@@ -138,13 +138,13 @@ def report(rates: "list[Rate]", found: Measured, asked: argparse.Namespace, load
 
 
 def of_rates(rates: "list[Rate]", asked: argparse.Namespace) -> Iterator[str]:
-    yield "\n### Taken in and sent again"
+    yield "\n### Collected and sent again"
     yield f"\nLetters per second, one worker, {asked.letters:,} letters (SQS a tenth) in each of {asked.rounds} rounds;"
     yield "beside it, in the same round, a loop that reads or sends as many messages through the broker's own client"
     yield "(redis-py, nats-py, pika, confluent-kafka, boto3), used straight on one connection, and keeps nothing. It"
     yield "sends one by one, each confirmed before the next; to RabbitMQ mandatory, on one channel. A redrive commits"
     yield "an attempt before it sends each letter, and waits until the broker has it.\n"
-    yield "| broker | harvest | bare | ratio | redrive | bare | ratio |"
+    yield "| broker | collect | bare | share of bare | redrive | bare | share of bare |"
     yield "|---|---|---|---|---|---|---|"
     yield from (each.line() for each in rates)
     if absent(asked):

@@ -40,7 +40,7 @@ def main() -> int:
     text = "\n".join(report(places, told, asked, (load, os.getloadavg()[0])))
     print(text)
     if asked.write:
-        performance.write("bench.live", text)
+        performance.write("bench.live", text, performance.DETAILS)
     return 0
 
 
@@ -49,7 +49,7 @@ def read_arguments() -> argparse.Namespace:
     parser.add_argument("--rounds", type=int, default=5, help="how often each is measured, in turns")
     parser.add_argument("--seconds", type=int, default=3, help="how long each read is measured")
     parser.add_argument("--followers", type=int, nargs="+", default=[1_000, 5_000, 10_000])
-    parser.add_argument("--write", action="store_true", help="write the results to docs/reference/performance.md")
+    parser.add_argument("--write", action="store_true", help="write the results to bench/results.md")
     return parser.parse_args()
 
 
@@ -105,7 +105,7 @@ def of_reads(places: list[Place], asked: argparse.Namespace) -> Iterator[str]:
     yield "`orders-to-payments`, beside a static file of the same bytes, and a plain DRF view of the same row over"
     yield "PostgreSQL (granian, 8 threads). A request of the very bytes as the one before it on its connection, as"
     yield "clients that poll send it, is not parsed again; *varied* is what it costs when each differs.\n"
-    yield "| answer | front, requests/s | beside | requests/s | ratio | target | processor time each, front | beside |"
+    yield "| answer | front, requests/s | beside | requests/s | times as fast | target | processor time each, front | beside |"
     yield "|---|---|---|---|---|---|---|---|"
     beside = [(nginx, kind, 1.0) for kind in reads.KINDS] + [(plain, "200", 150.0)]
     for other, kind, target in beside:

@@ -21,12 +21,12 @@ def main() -> int:
     parser = argparse.ArgumentParser(prog="python -m bench.live.sizes", description=__doc__)
     parser.add_argument("--kilobytes", type=int, nargs="+", default=[6, 64])
     parser.add_argument("--rounds", type=int, default=7, help="how often each is measured for a second, in turns")
-    parser.add_argument("--write", action="store_true", help="write the results to docs/reference/performance.md")
+    parser.add_argument("--write", action="store_true", help="write the results to bench/results.md")
     given = parser.parse_args()
     text = "\n".join(report(given.kilobytes, given.rounds))
     print(text)
     if given.write:
-        performance.write("bench.live.sizes", text)
+        performance.write("bench.live.sizes", text, performance.DETAILS)
     return 0
 
 

@@ -26,7 +26,7 @@ def read_arguments() -> argparse.Namespace:
     parser.add_argument("--sizes", type=int, nargs="+", default=SIZES, help="integrations, in growing order")
     parser.add_argument("--rounds", type=int, default=15, help="how often each page is opened at each size")
     parser.add_argument("--keep", action="store_true", help="leave the databases there, and use those that are there")
-    parser.add_argument("--write", action="store_true", help="write the results to docs/reference/performance.md")
+    parser.add_argument("--write", action="store_true", help="write the results to bench/results.md")
     return parser.parse_args()
 
 

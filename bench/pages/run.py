@@ -35,7 +35,7 @@ def run(sizes: Sequence[int], *, rounds: int, keep: bool, write: bool, where: st
     lines = list(report.table(found))
     print("\n" + "\n".join(lines))
     if write:
-        performance.write("bench.pages", "\n".join(_written(lines, told, where, rounds)))
+        performance.write("bench.pages", "\n".join(_written(lines, told, where, rounds)), performance.DETAILS)
     for database in databases.values():
         database.close()
     if not keep:

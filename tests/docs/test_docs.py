@@ -5,7 +5,7 @@ from pathlib import Path
 
 import pytest
 
-from server import references
+from server import record_reference, references
 
 PROJECT = Path(__file__).parents[2]
 PAGES = sorted(
@@ -13,7 +13,7 @@ PAGES = sorted(
         *PROJECT.glob("*.md"),
         *(PROJECT / "docs").rglob("*.md"),
         *(PROJECT / "sdk").glob("*/*.md"),
-        PROJECT / "bench" / "README.md",
+        *(PROJECT / "bench").glob("*.md"),
     ]
 )
 LINK = re.compile(r"\]\((?!https?://|mailto:)([^)#\s]*)(?:#([^)\s]+))?\)")
@@ -30,6 +30,11 @@ def test_links_lead_somewhere(page: Path) -> None:
         place = (page.parent / path).resolve() if path else page
         assert place.exists(), path
         assert not anchor or anchor in anchors(place), f"{path}#{anchor}"
+
+
+def test_reference_of_record_fields_is_current() -> None:
+    page = (PROJECT / record_reference.PAGE).read_text(encoding="utf-8")
+    assert page == record_reference.build_page(), "run python -m server.references"
 
 
 def test_every_setting_is_in_the_reference_and_in_compose() -> None:

@@ -32,7 +32,7 @@ def main() -> int:
     parser = argparse.ArgumentParser(prog="python -m bench.live.calls", description=__doc__)
     parser.add_argument("--languages", nargs="+", choices=list(TARGETS_US), default=list(TARGETS_US))
     parser.add_argument("--rounds", type=int, default=15, help="measured rounds, after as many to warm up")
-    parser.add_argument("--write", action="store_true", help="write the results to docs/reference/performance.md")
+    parser.add_argument("--write", action="store_true", help="write the results to bench/results.md")
     given = parser.parse_args()
     with (
         tempfile.TemporaryDirectory(prefix="registry-bench-calls-") as folder,
@@ -41,7 +41,7 @@ def main() -> int:
         text = "\n".join(report(given.languages, given.rounds, f"http://127.0.0.1:{nginx.port}"))
     print(text)
     if given.write:
-        performance.write("bench.live.calls", text)
+        performance.write("bench.live.calls", text, performance.DETAILS)
     return 0
 
 
