@@ -19,7 +19,7 @@ SYSTEM = Path("/usr/bin")
 # For each command, its lock file and the arguments for Python.
 COMMANDS = {
     "up": ("embedded", ["-m", "server.supervise"]),
-    "test": ("dev", ["-m", "server.testing"]),
+    "test": ("dev", ["-m", "tests.support.command"]),
     "checks": ("dev", ["-m", "server.checks"]),
     "demo-clients": ("embedded", ["-m", "server.demo_clients"]),
     "install": ("dev", ["-c", "pass"]),

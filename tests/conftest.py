@@ -13,10 +13,10 @@ from django.test import TransactionTestCase
 from pytest_django import DjangoDbBlocker
 
 from registry.models import Integration, Membership, Person, Review, Revision
-from server import template_database
 from tests import database, landscape, states
 from tests.file_host import file_host as file_host
 from tests.registry.dead_letters.brokers import servers
+from tests.support import template_database
 
 
 def pytest_configure(config: pytest.Config) -> None:

@@ -12,7 +12,7 @@ from django.core.signals import request_finished, request_started
 from django.db import connection, transaction
 from django.db.backends.utils import CursorWrapper
 
-from server import template_database
+from tests.support import template_database
 
 KEPT = frozenset(
     {

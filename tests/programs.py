@@ -1,19 +1,38 @@
-"""Programs that tests run, if they are installed."""
+"""Programs that tests run. Without one, a test is skipped with the command that installs it."""
 
-import os
 import shutil
+from typing import NoReturn
 
 import pytest
 
+FROM_CONDA_FORGE = {
+    "helm": "kubernetes-helm",
+    "docker-compose": "docker-compose",
+    "mysqld": "mysql-server",
+    "traefik": "traefik",
+    "bicep": "bicep",
+}
+DEBIAN_PACKAGES = {
+    "amtool": "prometheus-alertmanager",
+    "promtool": "prometheus",
+    "alertmanager": "prometheus-alertmanager",
+    "java": "default-jdk-headless",
+    "javac": "default-jdk-headless",
+    "mvn": "maven",
+    "node": "nodejs",
+    "go": "golang",
+    "nginx": "nginx-light",
+    "pdftotext": "poppler-utils",
+}
+"""The packages that aren't named like their program."""
 
-def installed(*names: str, package: str, required_by: str) -> str:
-    """Return the path of a program that has one of these names.
 
-    Without it, skip the test, or fail it if the environment variable `required_by` is set.
-    """
-    if found := next(filter(None, map(shutil.which, names)), None):
-        return found
-    reason = f"no {names[0]} here (apt install {package})"
-    if os.environ.get(required_by):
-        pytest.fail(reason)
-    pytest.skip(reason)
+def find_program(*names: str) -> str:
+    """Return the path of a program that has one of these names, or skip the test."""
+    return next(filter(None, map(shutil.which, names)), None) or skip_without(names[0])
+
+
+def skip_without(name: str) -> NoReturn:
+    if name in FROM_CONDA_FORGE:
+        pytest.skip(f"{name}: micromamba install -c conda-forge {FROM_CONDA_FORGE[name]}")
+    pytest.skip(f"{name}: apt install {DEBIAN_PACKAGES.get(name, name)}")

@@ -105,7 +105,7 @@ def of_reads(places: list[Place], asked: argparse.Namespace) -> Iterator[str]:
     yield "`orders-to-payments`, beside a static file of the same bytes, and a plain DRF view of the same row over"
     yield "PostgreSQL (granian, 8 threads). A request of the very bytes as the one before it on its connection, as"
     yield "clients that poll send it, is not parsed again; *varied* is what it costs when each differs.\n"
-    yield "| answer | front, requests/s | beside | requests/s | times as fast | target | processor time, front | beside |"
+    yield ("| answer | front, requests/s | beside | requests/s | times as fast | target | time, front | beside |")
     yield "|---|---|---|---|---|---|---|---|"
     beside = [(nginx, kind, 1.0) for kind in reads.KINDS] + [(plain, "200", 150.0)]
     for other, kind, target in beside:

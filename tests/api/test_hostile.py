@@ -1,6 +1,5 @@
 """Malicious request bodies are refused with the position of the error, and break nothing."""
 
-import time
 from collections.abc import Callable
 from typing import Any
 
@@ -53,12 +52,11 @@ SEND = {"save": ("put", DRAFT), "create": ("post", LIST), "submit": ("post", f"{
 
 
 @pytest.mark.parametrize("text", TEXTS)
+@pytest.mark.large_input
 def test_a_draft_survives(draft: Revision, ann: Person, speak: Speak, text: str) -> None:
     kind, body, status = TEXTS[text]
     client = speak(ann)
-    started = time.process_time()
     answer = client.put(DRAFT, body, content_type=f"application/{kind}", headers={"If-Match": draft.etag})
-    assert time.process_time() - started < 3
     assert answer.status_code == status, answer.content
     assert answer.json()["detail"]
     if status == 422:

@@ -15,7 +15,6 @@ from openapi_spec_validator import validate
 from api.openapi import description
 from registry.record import SECTIONS, documents
 from tests.landscape import document
-from tests.wording import wording
 
 PUBLIC = ("/api/v1/keys",)
 PAGES = ("/api/docs/", "/api/redoc/")
@@ -46,7 +45,7 @@ def test_the_design_record_is_described_field_by_field() -> None:
     field = schemas["Timeouts"]["properties"]["read_ms"]
     assert field == {
         "anyOf": [{"type": "integer", "minimum": 1, "maximum": 86_400_000}, {"type": "null"}],
-        "description": wording("time-to-receive-the-first-byte"),
+        "description": "Time limit for receiving the first byte. (ms)",
         "examples": [2_000],
         "title": "Read Ms",
         "unit": "ms",

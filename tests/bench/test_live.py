@@ -42,7 +42,7 @@ def test_the_report_has_a_row_for_each_measurement() -> None:
     assert rows[-1] == "| 1,000 | 2.0 | 1.0 | 2.00 | at most 1.3: missed by 54% | 5.0 | at most 8: met |"
 
 
-@pytest.mark.skipif(bool(followers.missing()), reason="needs gcc and taskset")
+@pytest.mark.skipif(bool(followers.missing()), reason="gcc and taskset: apt install gcc util-linux")
 def test_followers_are_counted_to_the_last(tmp_path: Path) -> None:
     assert shutil.which("gcc")
     followers.build(tmp_path)

@@ -77,3 +77,9 @@ def text(page: Any) -> str:
     """Return the visible text of a page, as one line."""
     main = page.content.decode().split("<main", 1)[-1]
     return " ".join(unescape(re.sub("<title>[^<]*</title></rect>|<[^>]+>", " ", main)).split())
+
+
+def markup(page: Any) -> str:
+    """Return the HTML of a page as one line, without the white space that its templates' layout adds to tags."""
+    html = " ".join(page.content.decode().split()).replace(" >", ">")
+    return re.sub(r" ?(</?(?:td|th|dd|dt|p|li)\b[^>]*>) ?", r"\1", html)

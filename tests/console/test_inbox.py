@@ -16,7 +16,6 @@ from registry.services.authoring import integrations, revisions
 from registry.services.review import approvals, reviews, submitting, threads
 from tests import landscape, letters
 from tests.console.browsing import text
-from tests.wording import wording
 
 RETRIES = "contracts[payments-api].policy.retry.max_retries"
 State = DeadLetter.State
@@ -53,7 +52,7 @@ def test_a_question_waits_for_the_author_and_the_answer_for_whoever_asked(
     assert [waits(each)["to_answer"] for each in (ann, cora, paul)] == [1, 0, 0]
     page = home(ann)
     assert f'href="{WHERE}#thread-{thread.pk}"' in page.content.decode()
-    assert wording("contracts-payments-api-policy-2") in text(page)
+    assert "Contracts › payments-api › Policy › Retry › Max retries Cora Cole: Why so few?" in text(page)
     threads.reply(thread, text="It is a pilot.", by=ann)
     assert [waits(each)["to_answer"] for each in (ann, cora, paul)] == [0, 1, 0]
     threads.reply(thread, text="What of the provider?", by=paul)
@@ -75,7 +74,7 @@ def test_among_several_who_write_a_word_of_one_does_not_wait_for_the_others(
 
 def test_a_proposed_value_waits_with_what_it_is(review: Review, ann: Person, cora: Person) -> None:
     threads.open_thread(review.revision, path=RETRIES, text="", proposal=1, by=cora)
-    assert wording("cora-cole-proposes", 1) in text(home(ann))
+    assert "Cora Cole: proposes “1”" in text(home(ann))
 
 
 def test_what_was_approved_waits_for_no_answer(
@@ -102,7 +101,7 @@ def test_what_one_looked_at_or_signed_comes_back_when_others_change_it(
     second = submitting.submit(fresh, by=ann, if_match=fresh.etag, change_note="Second")
     threads.open_thread(second.revision, path="sla", text="See?", by=ann)
     page = home(cora)
-    assert wording("orders-to-payments-a-new-round", "0.2", "0.1", 1) in text(page)
+    assert "Orders to payments 0.2 A new round after 0.1, which you saw; 1 comment" in text(page)
     assert f'href="{WHERE}?since=seen"' in page.content.decode()
     looks(cora)
     assert [waits(each)["changed"] for each in (cora, paul)] == [0, 1]
@@ -134,13 +133,13 @@ def test_the_inbox_counts_what_it_does_not_show_and_costs_the_same(
             threads.open_thread(review.revision, path="sla", text="Why?", by=cora)
         with django_assert_num_queries(14):
             page = client.get("/")
-    assert wording("the-oldest-of-each-kind-are", 20) in text(page)
+    assert "The 20 oldest of each kind are shown." in text(page)
     assert len(page.context["to_answer"].rows) == 20
 
 
 def test_an_empty_inbox_says_what_comes_there(review: Review, mallory: Person) -> None:
     page = text(home(mallory))
-    assert wording("all-done") in page
+    assert "All done. Reviews to sign, replies and approvals appear here." in page
 
 
 def burning(person: Person) -> list[tuple[str, int, bool]]:

@@ -8,6 +8,7 @@ from django.urls import reverse
 
 from console import navigation
 from registry.models import Integration, Person
+from tests.console.browsing import markup
 
 DIALOG = {"HX-Request": "true", "HX-Target": "jump-found"}
 
@@ -48,7 +49,7 @@ def test_the_page_one_is_on_is_marked_among_its_neighbours(approved: Integration
     for page in (each for place in navigation.PLACES for each in place.pages):
         answer = client.get(page.url, follow=True)
         assert answer.status_code == 200
-        marked = answer.content.decode().split('aria-label="Related pages"')[1].split("</nav>")[0]
+        marked = markup(answer).split('aria-label="Related pages"')[1].split("</nav>")[0]
         assert marked.count('aria-current="page"') == 1
         assert f'href="{page.url}" aria-current="page"' in marked
     assert 'aria-label="Related pages"' not in client.get(reverse("integration", args=[approved.slug])).content.decode()

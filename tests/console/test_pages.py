@@ -13,7 +13,6 @@ from console.urls import urlpatterns
 from registry.models import Integration, Person
 from registry.services.authoring import integrations
 from tests import landscape
-from tests.wording import wording
 
 Count = Callable[..., Any]
 
@@ -158,7 +157,7 @@ def test_nobody_sees_a_page_before_signing_in(client: Client, page: Any) -> None
         "sso-callback",
         "theme",
     }:
-        pytest.skip("for everybody")
+        pytest.skip("This page is open to everyone.")
     url = reverse(page.name, kwargs=wanted)
     answer = client.post(url) if page.name == "sign-out" else client.get(url)
     assert answer.status_code == 302
@@ -252,4 +251,4 @@ def test_odd_input_in_a_search_is_never_an_error_of_ours(
 def test_what_is_not_there_is_said_to_be_not_there(approved: Integration, by_ann: Client, path: str) -> None:
     answer = by_ann.get(path)
     assert answer.status_code == 404
-    assert wording("there-is-no-such-page") in answer.content.decode()
+    assert "Page not found" in answer.content.decode()

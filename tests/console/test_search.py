@@ -11,8 +11,7 @@ from django.urls import reverse
 from registry.demo import files
 from registry.models import Integration, Person, Release, SearchEntry
 from registry.services.authoring import integrations, labels
-from tests.console.browsing import text
-from tests.wording import wording
+from tests.console.browsing import markup, text
 
 DIALOG = {"HX-Request": "true", "HX-Target": "jump-found"}
 
@@ -24,14 +23,16 @@ def by_ann(client: Client, ann: Person) -> Client:
 
 
 def links(page: Any) -> list[str]:
-    content = page.content.decode().split("<main", 1)[-1].split("<footer", 1)[0]
+    content = markup(page).split("<main", 1)[-1].split("<footer", 1)[0]
     return [unescape(each) for each in re.findall(r'<a class="row-link[^"]*" href="([^"]+)"', content)]
 
 
 def test_what_was_found_is_grouped_marked_and_linked(approved: Integration, by_ann: Client) -> None:
     page = by_ann.get(reverse("search"), {"q": "create"})
     assert links(page) == ["/integrations/orders-to-payments/#contract-1-operation-1"]
-    assert wording("operations-post-payments-orders", 1) in text(page)
+    assert "Operations 1 POST /payments Orders to payments › Contracts › payments-api Name: create -payment" in text(
+        page
+    )
     assert "<mark>create</mark>-payment" in page.content.decode()
 
 
@@ -109,12 +110,12 @@ def test_typing_in_the_page_answers_only_what_was_found(approved: Integration, b
 @pytest.mark.parametrize(
     ("asked", "told"),
     [
-        ("", wording("also-finds-payments-api-and")),
-        ("💥", wording("nothing-is-asked-yet")),
-        ("zzqqxx", wording("nothing-found-every-word-must")),
-        ("zzqqxx in:errors", wording("try-fewer-words-or-a-part")),
-        ("zzqqxx team:checkout -a", wording("no-filters-or-without-the")),
-        ("pyaments", wording("no-word-begins-with-pyaments")),
+        ("", "also finds payments-api and createPayment"),
+        ("💥", "Enter a word of letters or digits"),
+        ("zzqqxx", "No results Every word must match in the same section or in the integration's name."),
+        ("zzqqxx in:errors", "Try fewer words, or a part of a word. Search everywhere"),
+        ("zzqqxx team:checkout -a", "Remove filters. Remove excluded words."),
+        ("pyaments", "No results for “pyaments”. Showing results for “payments”."),
         ("payments type:magic", "type: takes synchronous, asynchronous, bidirectional, file_based. It was ignored."),
     ],
 )
@@ -132,7 +133,7 @@ def test_of_many_the_rest_is_one_link_away(by_ann: Client, ann: Person) -> None:
     assert 'href="/search/?q=payments+in%3Atopics"' in page.content.decode()
     page = by_ann.get("/search/?q=payments+in%3Atopics")
     assert len(links(page)) == 50
-    assert wording("showing-the-best-add-a-word", 50) in text(page)
+    assert "Showing the best 50. Add a word to narrow the results." in text(page)
     assert 'href="/search/?q=payments"' in page.content.decode()
 
 

@@ -14,7 +14,6 @@ from console.templatetags.definitions import schema_rows
 from registry.definitions import properties
 from registry.diff import Change
 from tests import states
-from tests.wording import wording
 
 
 @pytest.mark.parametrize(
@@ -80,7 +79,7 @@ def marked(change: Change) -> str:
 
 
 @pytest.mark.parametrize(
-    ("before", "after"), [(None, HOSTILE), (HOSTILE, None), (HOSTILE, wording("a-b-c-d-e-f")), ([HOSTILE], ["x"])]
+    ("before", "after"), [(None, HOSTILE), (HOSTILE, None), (HOSTILE, "a b c d e f"), ([HOSTILE], ["x"])]
 )
 def test_marked_changes_are_escaped(before: object, after: object) -> None:
     assert "<img" not in marked(Change("overview.purpose", "Purpose", "changed", before, after))

@@ -14,8 +14,9 @@ from playwright.sync_api import Browser, BrowserContext, Error, Page, expect, sy
 from pytest_django.live_server_helper import LiveServer
 
 from registry.models import Person
-from server import testing
 from tests import states
+from tests.programs import skip_without
+from tests.support import command
 
 # Playwright runs an event loop in this thread. Without this setting, Django would refuse synchronous database calls.
 os.environ["DJANGO_ALLOW_ASYNC_UNSAFE"] = "1"
@@ -39,12 +40,9 @@ RULES = ["wcag2a", "wcag2aa", "wcag21a", "wcag21aa", "wcag22aa"]
 @pytest.fixture(scope="package")
 def browser() -> Iterator[Browser]:
     """A browser for this package's tests. While it is open, no other event loop can run in this thread."""
-    path = testing.browser()
+    path = command.browser()
     if path is None:
-        reason = "no browser: set CHROME or install chromium"
-        if os.environ.get("REQUIRE_BROWSER"):
-            pytest.fail(reason)
-        pytest.skip(reason)
+        skip_without("chromium")
     with sync_playwright() as playwright:
         flags = ["--no-sandbox", "--disable-dev-shm-usage", "--disable-background-networking"]
         browser = playwright.chromium.launch(executable_path=path, args=[*flags, *FEWER_PROCESSES])

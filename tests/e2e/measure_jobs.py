@@ -10,7 +10,6 @@ from registry.demo import files
 from registry.models import Integration
 from tests.e2e.conftest import NARROW
 from tests.e2e.hands import Hands
-from tests.wording import wording
 
 pytestmark = pytest.mark.browser
 
@@ -71,7 +70,7 @@ def roll_back(hands):
     hands.use(link(hands, "Roll back.* in Production"), palette="ro")
     hands.write(page.get_by_label("Reason"), "Payments is overloaded")
     hands.use(button(hands, "Roll back to"))
-    hands.see(page.get_by_text(wording("production-serves-again-as", "1.0")))
+    hands.see(page.get_by_text("Production serves 1.0 again, as release"))
 
 
 def redrive(hands):

@@ -8,8 +8,6 @@ from typing import Any
 import pytest
 from playwright.sync_api import BrowserContext, Page, expect
 
-from tests.wording import wording
-
 pytestmark = pytest.mark.browser
 Picture = Callable[[Page, str], None]
 
@@ -19,7 +17,7 @@ def test_requests_can_be_tried_in_swagger(live_server: Any, context: BrowserCont
     page.goto(f"{live_server.url}/api/docs/")
     expect(page.get_by_role("button", name="Authorize")).to_be_visible(timeout=30_000)
     page.locator("#operations-settings-read_settings").click()
-    expect(page.get_by_text(wording("byte-for-byte-as-released")).first).to_be_visible()
+    expect(page.get_by_text("exactly as released").first).to_be_visible()
     picture(page, "api-docs")
 
 

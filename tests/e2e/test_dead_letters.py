@@ -18,7 +18,6 @@ from tests.e2e.test_pages import sign_in
 from tests.registry.dead_letters.failure_headers import samples
 from tests.registry.dead_letters.redrives import redriving
 from tests.registry.dead_letters.redrives.redriving import Stream
-from tests.wording import wording
 
 pytestmark = [pytest.mark.browser, pytest.mark.django_db(transaction=True)]
 
@@ -78,7 +77,7 @@ def test_a_refusal_stays_where_the_page_would_have_refreshed_it_away(
     page.get_by_label("Reason").evaluate("each => { each.maxLength = 600; each.value += '\\nyz'; }")
     page.get_by_role("button", name="Cancel").click()
     refusal = page.get_by_role("alert")
-    expect(refusal).to_contain_text(wording("reason-is-longer-than-characters", 500))
+    expect(refusal).to_contain_text("“Reason” is longer than 500 characters.")
     page.evaluate("document.activeElement.blur()")
     page.wait_for_timeout(4_500)
     expect(refusal).to_be_visible()
@@ -165,7 +164,7 @@ def test_a_browser_gives_a_form_nobody_touched_back_to_the_byte(
         page.goto(live_server.url + reverse("letter-edit", args=[letter.pk]))
         page.get_by_label("Reason").fill("Untouched")
         page.get_by_role("button", name="Save").click()
-        expect(page.get_by_role("alert")).to_contain_text(wording("nothing-is-changed"))
+        expect(page.get_by_role("alert")).to_contain_text("No changes.")
 
 
 def test_letters_are_marked_by_the_page_and_by_key(
@@ -177,7 +176,7 @@ def test_letters_are_marked_by_the_page_and_by_key(
     page = context.new_page()
     sign_in(page, live_server.url, ops)
     page.goto(live_server.url + reverse("letters", args=[source.pk]))
-    chosen, whole = page.locator("[data-count]"), page.get_by_label(wording("choose-all-on-this-page"))
+    chosen, whole = page.locator("[data-count]"), page.get_by_label("Select all on this page")
     whole.check()
     expect(chosen).to_have_text("3 chosen")
     whole.uncheck()

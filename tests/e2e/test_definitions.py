@@ -12,7 +12,6 @@ from registry.services.authoring import revisions
 from tests.console.authoring.test_definitions import PROTO, SCHEMA
 from tests.e2e.conftest import NARROW
 from tests.e2e.test_pages import sign_in
-from tests.wording import wording
 
 pytestmark = pytest.mark.browser
 
@@ -51,7 +50,7 @@ def test_a_flaw_is_told_while_one_types_and_its_link_selects_it(
     source = page.locator("[name='contracts.0.definition.proto']")
     source.fill(PROTO.replace("uint32 count", "Uint count"))
     told = page.locator("#f-contracts-0-definition-proto-notes")
-    expect(told).to_contain_text(wording("uint-is-not-declared"))
+    expect(told).to_contain_text("“Uint” is not declared.")
     told.get_by_role("link", name="Line 9, column 70").click()
     assert source.evaluate("each => each.value.slice(each.selectionStart, each.selectionEnd)") == "Uint"
     assert source.evaluate("each => each === document.activeElement")
@@ -96,7 +95,7 @@ def test_an_example_is_made_and_then_held_to_its_schema(
     unfold(page)
     page.get_by_role("button", name="Generate from the schema").click()
     example, told = page.locator("[name='events.0.example']"), page.locator("#f-events-0-example-notes")
-    expect(told).to_contain_text(wording("fits-its-schema"))
+    expect(told).to_contain_text("Valid against its schema.")
     assert '"id": 3' in example.input_value()
     assert violations(page) == []
     schema = page.locator("[name='events.0.data_schema']")

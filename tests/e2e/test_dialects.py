@@ -9,7 +9,6 @@ from playwright.sync_api import Browser, Page, expect
 from registry.models import Integration, Person
 from tests.e2e.conftest import watched
 from tests.e2e.test_pages import sign_in
-from tests.wording import wording
 
 pytestmark = pytest.mark.browser
 
@@ -35,9 +34,9 @@ def test_one_finds_ones_library_and_takes_its_file_away(
         page.get_by_role("link", name="Settings for your library").click()
         assert violations(page) == []
         page.get_by_role("link", name="nginx").click()
-        expect(page.get_by_text(wording("a-leaky-bucket-in-each-nginx"))).to_be_hidden()
-        page.get_by_text(wording("nearly-the-same-or-left-to")).click()
-        expect(page.get_by_text(wording("a-leaky-bucket-in-each-nginx"))).to_be_visible()
+        expect(page.get_by_text("A leaky bucket in each nginx")).to_be_hidden()
+        page.get_by_text("Minor differences, or left to your code").click()
+        expect(page.get_by_text("A leaky bucket in each nginx")).to_be_visible()
         expect(page.get_by_text("limit_req_zone")).to_be_visible()
         assert violations(page) == []
         assert page.evaluate("document.documentElement.scrollWidth <= innerWidth")

@@ -17,7 +17,6 @@ from registry.services.audit import events
 from registry.services.authoring import integrations
 from tests import landscape
 from tests.e2e.conftest import give_session, watched
-from tests.wording import wording
 
 pytestmark = pytest.mark.browser
 EDIT = "/integrations/orders-to-payments/edit"
@@ -104,8 +103,8 @@ def test_values_that_cannot_be_kept_are_said_and_kept(visit: Callable[..., Page]
     field(page, "sla.rto").fill("soon")
     field(page, "sla.rpo").fill("late")
     field(page, "sla.rpo").blur()
-    expect(state(page)).to_have_text(wording("saved-except-for-values", 2), use_inner_text=True)
-    expect(page.locator("#f-sla-rto-notes")).to_contain_text(wording("is-not-an-iso-8601-duration"))
+    expect(state(page)).to_have_text("Saved, except for 2 values", use_inner_text=True)
+    expect(page.locator("#f-sla-rto-notes")).to_contain_text("is not an ISO 8601 duration")
     page.keyboard.press("Control+s")
     expect(field(page, "sla.rto")).to_be_focused()
     field(page, "sla.rto").fill("PT1H")
@@ -130,7 +129,9 @@ def test_without_a_network_text_is_kept_and_saved_when_it_is_back(visit: Callabl
     page.context.set_offline(True)
     field(page, "overview.purpose").fill("Typed in a tunnel.")
     field(page, "overview.purpose").blur()
-    expect(state(page)).to_have_text(wording("offline-your-text-is-kept-here"), use_inner_text=True)
+    expect(state(page)).to_have_text(
+        "You are offline. Your text is kept in this browser. Trying again…", use_inner_text=True
+    )
     page.context.set_offline(False)
     expect(state(page)).to_have_text(SAVED, use_inner_text=True, timeout=10_000)
     assert saved()["overview"]["purpose"] == "Typed in a tunnel."
@@ -145,7 +146,7 @@ def test_text_survives_a_reload_without_a_network(visit: Callable[..., Page]) ->
     expect(state(page)).to_contain_text("You are offline.")
     page.reload()
     kept = page.locator("#kept")
-    expect(kept).to_contain_text(wording("was-not-saved-this-browser"))
+    expect(kept).to_contain_text("This browser has text you typed")
     expect(field(page, "overview.purpose")).not_to_have_value("Typed before the crash.")
     page.unroute("**/autosave/")
     kept.get_by_role("button", name="Restore").click()
@@ -167,7 +168,7 @@ def test_a_server_in_trouble_is_tried_again(visit: Callable[..., Page]) -> None:
     )
     field(page, "overview.purpose").fill("Third time lucky.")
     field(page, "overview.purpose").blur()
-    expect(state(page)).to_contain_text(wording("the-registry-does-not-answer"))
+    expect(state(page)).to_contain_text("The registry is not responding")
     expect(state(page)).to_have_text(SAVED, use_inner_text=True, timeout=15_000)
     assert saved()["overview"]["purpose"] == "Third time lucky."
 
@@ -177,7 +178,7 @@ def test_a_session_that_ended_says_so_and_loses_nothing(visit: Callable[..., Pag
     Session.objects.all().delete()
     field(page, "overview.purpose").fill("Signed out meanwhile.")
     field(page, "overview.purpose").blur()
-    expect(state(page)).to_contain_text(wording("you-are-signed-out-your-text"))
+    expect(state(page)).to_contain_text("You are signed out. Your text is kept in this browser.")
     with page.context.expect_page() as opened:
         state(page).get_by_role("link", name="Sign in again").click()
     other = opened.value
@@ -223,7 +224,7 @@ def test_a_field_both_changed_is_chosen_and_nothing_is_offered_twice(visit: Call
     expect(state(ann)).to_contain_text("Not saved: Ben Osei changed Purpose too.")
     assert saved()["overview"]["purpose"] == "Ben's."
     state(ann).get_by_role("button", name="Choose…").click()
-    expect(ann.get_by_role("heading", name=wording("ben-osei-saved-this-meanwhile"))).to_be_visible()
+    expect(ann.get_by_role("heading", name="Ben Osei saved changes in the meantime")).to_be_visible()
     ann.get_by_role("radio", name="Theirs").check()
     ann.get_by_role("button", name="Save").click()
     expect(field(ann, "overview.purpose")).to_have_value("Ben's.")
@@ -332,7 +333,7 @@ def test_a_table_is_written_with_keys_alone(visit: Callable[..., Page]) -> None:
     assert systems == ["order-service", "payment-service", "broker"]
     page.locator("h1").click()
     page.keyboard.press("?")
-    expect(page.get_by_role("dialog", name="Keyboard")).to_contain_text(wording("move-the-row-or-block"))
+    expect(page.get_by_role("dialog", name="Keyboard")).to_contain_text("Move the row or block")
 
 
 def pasted(page: Page, name: str, text: str, html: str = "") -> None:
@@ -355,7 +356,9 @@ def test_rows_of_a_spreadsheet_are_pasted_and_taken_back_in_one_step(visit: Call
     pasted(page, "parties.1.role", "Consumer\tledger\nprovider\tbroker\tmessaging\tm@example.com\tmore\n")
     expect(field(page, "parties.2.system")).to_have_value("broker")
     expect(field(page, "parties.1.role")).to_be_focused()
-    expect(page.locator(".said")).to_contain_text(wording("pasted-rows-of-them-new-not", 2, 1, 1))
+    expect(page.locator(".said")).to_contain_text(
+        "Pasted 2 rows, 1 of them new. Not pasted, because the table has no such column: 1 value."
+    )
     expect(state(page)).to_have_text(SAVED, use_inner_text=True)
     assert saved()["parties"][2] == {
         "role": "provider",
@@ -367,9 +370,9 @@ def test_rows_of_a_spreadsheet_are_pasted_and_taken_back_in_one_step(visit: Call
     expect(field(page, "parties.1.system")).to_have_value("payment-service")
     expect(field(page, "parties.2.system")).to_have_count(0)
     pasted(page, "parties.0.system", "\n".join(f"s-{row}" for row in range(10_000)))
-    expect(page.locator(".said")).to_contain_text(wording("nothing-was-pasted-rows-exceed-2", "10,000"))
+    expect(page.locator(".said")).to_contain_text("Nothing was pasted: 10,000 rows exceed")
     pasted(page, "parties.0.system", "x\t" * 600_000)
-    expect(page.locator(".said")).to_have_text(wording("nothing-was-pasted-that-is"))
+    expect(page.locator(".said")).to_have_text("Nothing was pasted: there are too many rows for one list.")
     expect(field(page, "parties.0.system")).to_have_value("order-service")
 
 
@@ -392,7 +395,7 @@ def test_more_than_the_server_takes_is_said_and_kept(visit: Callable[..., Page])
     page.evaluate("""document.querySelector("[name='overview.purpose']").value = "x".repeat(2100000)""")
     field(page, "overview.project").fill("Too long")
     field(page, "overview.project").blur()
-    expect(state(page)).to_contain_text(wording("the-form-is-larger-than-the", 2))
+    expect(state(page)).to_contain_text("The form is larger than the limit of 2 MB.")
     assert page.evaluate("""document.querySelector("[name='overview.purpose']").value.length""") == 2_100_000
 
 
@@ -404,7 +407,7 @@ def test_yaml_is_checked_as_one_types_and_leads_to_the_line(visit: Callable[...,
     text = page.locator("#text")
     text.fill(text.input_value().replace("criticality: low", "criticality: lowest"))
     mark = page.locator("#marks li").first
-    expect(mark).to_contain_text(wording("overview-criticality-is-not"))
+    expect(mark).to_contain_text("overview.criticality is not one of the choices")
     line = mark.get_by_role("link").inner_text().removeprefix("Line ")
     expect(page.locator("#line-numbers .is-problem")).to_have_text(line)
     mark.get_by_role("link").click()

@@ -12,7 +12,6 @@ from pytest_django.live_server_helper import LiveServer
 
 from registry.demo import files
 from tests.e2e.test_journey import SIGNERS, fetch, issue_token
-from tests.wording import wording
 
 pytestmark = pytest.mark.browser
 ADDRESS = "/integrations/orders-to-payments"
@@ -70,7 +69,7 @@ def ask_for_changes(page: Page, picture: Picture) -> None:
     page.get_by_text("Request changes…").click()
     page.get_by_label("What needs to change").fill("The latency, as proposed.")
     page.get_by_role("button", name="Request changes").click()
-    expect(page.get_by_text(wording("sent-back"))).to_be_visible()
+    expect(page.get_by_text("Returned.")).to_be_visible()
 
 
 def take_the_value(page: Page, picture: Picture) -> None:
@@ -82,7 +81,7 @@ def take_the_value(page: Page, picture: Picture) -> None:
     expect(page).to_have_url(re.compile(rf"{ADDRESS}/review/#thread-\d+$"))
     picture(page, "five-people-2-sent-back")
     page.get_by_role("button", name="Accept value").click()
-    expect(page.get_by_text(wording("taken-the-text-is-a-draft"))).to_be_visible()
+    expect(page.get_by_text("Accepted. The version is a draft again")).to_be_visible()
     edit(page, "consistency", "consistency.notes", "The order page shows “paid” once the bank has answered.")
 
 
@@ -125,7 +124,7 @@ def test_five_people_review_one_change_until_it_is_served(
     cora.get_by_role("button", name="Carry my signature over").click()
     expect(seat(cora, "consumer team lead")).to_contain_text("carried over")
     ivy.goto(f"{ADDRESS}/review/")
-    expect(seat(ivy, "platform/infra")).to_contain_text(wording("void-changes-requested-by-paul"))
+    expect(seat(ivy, "platform/infra")).to_contain_text("Void: Changes requested by Paul")
     expect(ivy.get_by_role("button", name="Carry my signature over")).to_have_count(0)
 
     for name, role in SIGNERS[1:]:
@@ -147,8 +146,8 @@ def verify(page: Page, etag: str, picture: Picture) -> None:
     page.goto("/verify/")
     page.get_by_label("Content hash").fill(etag)
     page.get_by_role("button", name="Verify").click()
-    expect(page.get_by_text(wording("everything-is-as-it-was-signed"))).to_be_visible()
+    expect(page.get_by_text("Unchanged since it was signed.")).to_be_visible()
     expect(page.locator(".verified .signatures > li")).to_have_count(5)
-    expect(page.locator(".verified .signatures")).to_contain_text(wording("carried-over-from-an-earlier"))
+    expect(page.locator(".verified .signatures")).to_contain_text("carried over from an earlier round")
     assert page.locator(".verified .signatures").inner_text() == by_hash
     picture(page, "five-people-6-verified")

@@ -8,8 +8,7 @@ import pytest
 from playwright.sync_api import Page, expect
 
 from tests.e2e.conftest import NARROW
-from tests.registry.importers.corpus import OWN, REAL
-from tests.wording import wording
+from tests.registry.importers.corpus import OWN, PUBLIC, if_public
 
 pytestmark = pytest.mark.browser
 Visit = Callable[..., Page]
@@ -39,19 +38,19 @@ def test_from_an_asyncapi_file_to_submission_in_three_forms(
     bring(page, OWN / "van-positions.asyncapi3.yaml")
     picture(page, "import-preview")
     assert violations(page) == []
-    expect(page.get_by_label(wording("the-system-this-file-describes"))).to_have_value("van-tracker")
+    expect(page.get_by_label("The system this file describes")).to_have_value("van-tracker")
     page.get_by_label("Name of the integration").fill("App to vans")
     page.get_by_label("The other system").fill("customer-app")
     page.get_by_label("How critical is it?").select_option("medium")
-    page.get_by_label(wording("what-is-the-impact-of")).fill("Customers see no van on the map, and call.")
-    page.get_by_label(wording("how-long-may-an-outage")).select_option("PT4H")
-    page.get_by_label(wording("how-much-data-may-be")).select_option("PT15M")
-    page.get_by_label(wording("how-much-data-may-be")).blur()
-    expect(page.get_by_text(wording("nothing-it-can-be-submitted"))).to_be_visible()
+    page.get_by_label("What is the impact of an outage?").fill("Customers see no van on the map, and call.")
+    page.get_by_label("How long may an outage last?").select_option("PT4H")
+    page.get_by_label("How much data may be lost?").select_option("PT15M")
+    page.get_by_label("How much data may be lost?").blur()
+    expect(page.get_by_text("Nothing: it is ready to be submitted for review.")).to_be_visible()
     picture(page, "import-answered")
     page.get_by_role("button", name="Create integration").click()
 
-    expect(page.get_by_text(wording("nothing-is-missing-submit-it"))).to_be_visible()
+    expect(page.get_by_text("Nothing is missing. You can submit it for review.")).to_be_visible()
     expect(page.locator("#errors, #warnings")).to_have_count(0)
     page.get_by_label("What changed, and why").fill("First version, from the tracker's own description.")
     page.get_by_role("button", name="Submit for review").click()
@@ -59,23 +58,27 @@ def test_from_an_asyncapi_file_to_submission_in_three_forms(
     expect(page.get_by_text("van.ARRIVED").first).to_be_attached()
 
 
-@pytest.mark.skipif(REAL == OWN, reason="the public documents are not at hand")
-def test_a_sparse_public_file_asks_only_for_what_it_does_not_say(visit: Visit, picture: Picture) -> None:
-    """The Streetlights example contains no partitions. After four numbers are entered, it can be submitted."""
+@pytest.mark.parametrize(
+    "path",
+    [OWN / "lockers.asyncapi.yaml", *if_public(Path(PUBLIC or "", "asyncapi3-streetlights-kafka.yml"))],
+    ids=lambda path: path.name,
+)
+def test_a_sparse_file_asks_only_for_what_it_does_not_say(visit: Visit, picture: Picture, path: Path) -> None:
+    """The file contains no partitions. After four numbers are entered, it can be submitted."""
     page = visit("ann")
-    bring(page, REAL / "asyncapi3-streetlights-kafka.yml")
-    expect(page.locator("#own-note")).to_contain_text(wording("streetlights-kafka-api-is-not"))
-    page.get_by_label(wording("the-system-this-file-describes")).fill("van-tracker")
+    bring(page, path)
+    expect(page.locator("#own-note")).to_contain_text("is not in the catalog.")
+    page.get_by_label("The system this file describes").fill("van-tracker")
     page.get_by_label("The other system").fill("delivery-planner")
     page.get_by_label("How critical is it?").select_option("high")
-    page.get_by_label(wording("what-is-the-impact-of")).fill("Streets stay dark.")
-    page.get_by_label(wording("how-long-may-an-outage")).select_option("PT1H")
-    page.get_by_label(wording("how-much-data-may-be")).select_option("PT15M")
-    page.get_by_label(wording("how-much-data-may-be")).blur()
+    page.get_by_label("What is the impact of an outage?").fill("Streets stay dark.")
+    page.get_by_label("How long may an outage last?").select_option("PT1H")
+    page.get_by_label("How much data may be lost?").select_option("PT15M")
+    page.get_by_label("How much data may be lost?").blur()
     expect(page.locator("#own-note")).to_have_text("")
     page.get_by_role("button", name="Create integration").click()
 
-    expect(page.get_by_text(wording("fix-errors-before-you-submit", 4))).to_be_visible()
+    expect(page.get_by_text("Fix 4 errors before you submit it for review.")).to_be_visible()
     expect(page.locator("[name='topics.0.partitions']")).to_be_focused()
     picture(page, "import-first-missing")
     for number in range(4):
@@ -103,7 +106,7 @@ def test_what_became_of_each_line_can_be_looked_up(visit: Visit, picture: Pictur
     expect(page.get_by_text("customer-app", exact=False).first).to_be_attached()
     settled(page)
     page.get_by_role("link", name="line 32").click()
-    expect(page.locator("tr.is-meant")).to_contain_text(wording("the-usual-action-for-this", 409))
+    expect(page.locator("tr.is-meant")).to_contain_text("409: the usual action for this status.")
     picture(page, "import-source")
     assert violations(page) == []
 
@@ -111,10 +114,12 @@ def test_what_became_of_each_line_can_be_looked_up(visit: Visit, picture: Pictur
 def test_without_javascript_a_text_is_pasted_looked_at_and_taken(visit: Visit) -> None:
     page = visit("ann", java_script_enabled=False)
     page.goto("/integrations/new/")
-    page.get_by_text(wording("or-paste-its-text")).click()
+    page.get_by_text("Or paste the text").click()
     page.get_by_label("Text of the file").fill("openapi: 3.1.0\npaths: *x")
     page.get_by_role("button", name="Preview import").click()
-    expect(page.get_by_text(wording("line-column-x-refers-to-an", 2, 8))).to_be_visible()
+    expect(
+        page.get_by_text("line 2, column 8: *x refers to an anchor (&) that is not defined before it")
+    ).to_be_visible()
     page.get_by_label("Text of the file").fill((OWN / "orders.openapi.yaml").read_text())
     page.get_by_role("button", name="Preview import").click()
     page.get_by_label("Consumer system").fill("customer-app")
@@ -135,7 +140,9 @@ def test_a_file_is_taken_into_a_draft_field_by_field(visit: Visit, picture: Pict
     settled(page)
     expect(purpose.get_by_label("Use the file's")).to_be_checked()
     page.get_by_role("button", name="Add to draft").click()
-    expect(page.get_by_text(re.compile(wording.pattern("changes-from-orders-openapi-yaml")))).to_be_visible()
+    expect(
+        page.get_by_text(re.compile(re.escape("changes from orders.openapi.yaml are in the draft.")))
+    ).to_be_visible()
     expect(page.locator("[name='overview.purpose']")).to_have_value("Place and read orders.")
 
 

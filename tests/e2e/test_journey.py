@@ -31,7 +31,6 @@ from registry.services.monitoring import synthetic_checks
 from registry.services.notifications import webhooks
 from registry.services.review import approvals, reviews, threads
 from tests.e2e.conftest import ARE_PICTURES_WANTED, PICTURES, PROJECT
-from tests.wording import wording
 
 pytestmark = pytest.mark.browser
 ADDRESS = "/integrations/orders-to-gift-cards"
@@ -61,7 +60,7 @@ def write(page: Page, picture: Callable[[Page, str], None]) -> None:
     page.get_by_role("link", name="New integration").click()
     page.get_by_label("Name").fill("Orders to gift cards")
     page.get_by_label("Integration to copy").select_option(label="Orders to payments")
-    expect(page.get_by_label(wording("a-copy-of-another-integration"))).to_be_checked()
+    expect(page.get_by_label("A copy of another integration")).to_be_checked()
     page.get_by_role("button", name="Create draft 0.1").click()
     page.goto(f"{ADDRESS}/edit/contracts/")
     retries = page.locator("[name='contracts.0.policy.retry.max_retries']")
@@ -70,11 +69,11 @@ def write(page: Page, picture: Callable[[Page, str], None]) -> None:
             page.locator("summary", has_text=fold).first.click()
     retries.fill("a few")
     retries.blur()
-    expect(page.get_by_text(wording("max-retries-is-not-a-whole"))).to_be_visible()
+    expect(page.get_by_text("Max retries is not a whole number. Write digits only")).to_be_visible()
     picture(page, "editor-with-a-problem")
     retries.fill("1")
     retries.blur()
-    expect(page.get_by_text(wording("is-not-a-whole-number"))).to_have_count(0)
+    expect(page.get_by_text("is not a whole number")).to_have_count(0)
     page.get_by_role("button", name="Save", exact=True).click()
     expect(page.locator("#state .when-saved")).to_be_visible()
     picture(page, "editor")
@@ -184,7 +183,7 @@ def test_without_javascript_a_draft_is_edited_submitted_and_signed(visit: Callab
     page.get_by_role("button", name="Submit for review").click()
     page.get_by_label("Your password").fill("not my password")
     page.get_by_role("button", name=re.compile("^Sign")).click()
-    expect(page.get_by_text(wording("not-signed"))).to_be_visible()
+    expect(page.get_by_text("Not signed.")).to_be_visible()
     page.get_by_label("Your password").fill(files.password())
     page.get_by_role("button", name=re.compile("^Sign")).click()
     expect(page.get_by_text("1 of 5", exact=True)).to_be_visible()

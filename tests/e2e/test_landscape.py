@@ -11,7 +11,6 @@ from registry.services.authoring import integrations
 from tests.console.catalogue.test_landscape import EVENTS
 from tests.e2e.conftest import watched
 from tests.e2e.test_pages import sign_in
-from tests.wording import wording
 
 pytestmark = pytest.mark.browser
 
@@ -41,7 +40,7 @@ def test_one_finds_what_depends_on_a_system(
     picture(page, "landscape")
     page.get_by_label("Blast radius of").fill("payment-service")
     page.get_by_role("button", name="Show", exact=True).click()
-    expect(page.get_by_role("heading", name=wording("what-depends-on-payment"))).to_be_visible()
+    expect(page.get_by_role("heading", name="What depends on Payment Service")).to_be_visible()
     expect(page.get_by_role("complementary")).to_contain_text("mail-service in 2 steps, through Order Service")
     assert violations(page) == []
     picture(page, "landscape-blast-radius")
@@ -129,6 +128,6 @@ def test_without_scripts_and_on_a_narrow_screen_it_is_all_there(
         expect(page.locator("svg.map").first).to_be_visible()
         expect(page.get_by_role("complementary")).to_contain_text("Order Service")
         expect(page.locator(".map-tools")).to_be_hidden()
-        page.get_by_text(wording("the-map-as-a-list")).click()
+        page.get_by_text("The map as a list").click()
         expect(page.locator("#lines table")).to_be_visible()
         picture(page, f"landscape-narrow-{scheme}")

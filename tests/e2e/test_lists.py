@@ -12,7 +12,6 @@ from registry.services.authoring import integrations
 from tests.console.catalogue.test_topics import PLACED, event, record, topic
 from tests.e2e.conftest import watched
 from tests.e2e.test_pages import sign_in
-from tests.wording import wording
 
 pytestmark = [pytest.mark.browser, pytest.mark.django_db(transaction=True)]
 Violations = Callable[[Page], list[str]]
@@ -69,7 +68,7 @@ def test_a_list_is_kept_as_a_view_and_begins_with_it(
     page.get_by_label("Share with everyone").check()
     assert violations(page) == []
     page.locator("form[action$='/views/'] .is-main").click()
-    expect(page.get_by_text(wording("view-what-runs-is-saved-shared"))).to_be_visible()
+    expect(page.get_by_text("View “What runs” is saved, shared with everyone.")).to_be_visible()
     page.goto(f"{live_server.url}/lists/integrations/views/")
     assert violations(page) == []
     page.get_by_role("button", name="Make default").click()
@@ -91,7 +90,7 @@ def test_without_scripts_rows_are_ticked_and_sent(
         page.get_by_role("button", name="Owner…").click()
         page.get_by_label("Owner").fill("ann")
         page.get_by_role("button", name="Set owner of 1 integration").click()
-        expect(page.get_by_text(wording("integration-assigned-to-that", 1))).to_be_visible()
+        expect(page.get_by_text("1 integration assigned to that owner.")).to_be_visible()
         page.get_by_label("All results").check()
         page.get_by_role("button", name="Tag…", exact=True).click()
         expect(page.get_by_role("heading", name="Tag 6 integrations")).to_be_visible()

@@ -15,7 +15,6 @@ from registry.models import Environment, Integration, Override, Person
 from registry.services.live import releases
 from tests.e2e.conftest import watched
 from tests.fleet import Fleet
-from tests.wording import wording
 
 pytestmark = pytest.mark.browser
 LIVE = "/integrations/orders-to-payments/live/"
@@ -83,13 +82,13 @@ def test_an_emergency_from_the_board_and_back(visit: Callable[..., Page], pictur
     page.get_by_label("Delays").fill("none")
     page.get_by_label("Force open").check()
     page.get_by_role("button", name="Override Production now").click()
-    expect(page.get_by_text(wording("production-is-overridden-until"))).to_be_visible()
+    expect(page.get_by_text("Production is overridden until")).to_be_visible()
     page.get_by_role("link", name="Details").click()
-    expect(page.locator(".forced")).to_contain_text(wording("payments-api-is-kept-open-2"))
+    expect(page.locator(".forced")).to_contain_text("payments-api: is forced open")
     page.get_by_label("Note").fill("It is back")
     page.get_by_role("button", name="End override").click()
-    expect(page.get_by_text(wording("the-design-is-served-again-in"))).to_be_visible()
-    expect(page.get_by_text(wording("says-that-they-looked-at-it"))).to_be_visible()
+    expect(page.get_by_text("The design is served again in Production")).to_be_visible()
+    expect(page.get_by_text("has to review it")).to_be_visible()
 
 
 def test_without_scripts_a_release_is_rolled_back(live_server: Any, browser: Browser, demo: None) -> None:
@@ -102,11 +101,11 @@ def test_without_scripts_a_release_is_rolled_back(live_server: Any, browser: Bro
         page.goto(f"{live_server.url}{LIVE}")
         page.get_by_role("link", name="Refresh").click()
         page.get_by_role("link", name="Releases and rolling back").click()
-        page.get_by_role("link", name=wording("roll-back-to-release-in", 2)).click()
-        expect(page.get_by_text(wording("worst-case-time-per-call"))).to_be_visible()
+        page.get_by_role("link", name="Roll back… to release 2 in Production").click()
+        expect(page.get_by_text("worst-case time per call")).to_be_visible()
         page.get_by_label("Reason").fill("Payments is overloaded")
         page.get_by_role("button", name="Roll back to 1.0").click()
-        expect(page.get_by_text(wording("production-serves-again-as", "1.0"))).to_be_visible()
+        expect(page.get_by_text("Production serves 1.0 again, as release")).to_be_visible()
 
 
 def test_a_rollout_is_started_and_rolled_back(

@@ -10,7 +10,6 @@ from playwright.sync_api import BrowserContext, Page
 
 from registry.models import Integration, Person
 from tests.e2e.test_pages import sign_in
-from tests.wording import wording
 
 pytestmark = pytest.mark.browser
 PAGES = {"A4": (595, 842), "Letter": (612, 792)}
@@ -21,7 +20,7 @@ def printed(page: Page, size: str, to: Path) -> list[str]:
     page.pdf(path=to, format=size)
     reader = shutil.which("pdftotext")
     if reader is None:
-        pytest.skip("no pdftotext to read what was printed")
+        pytest.skip("pdftotext: apt install poppler-utils")
     text = subprocess.run([reader, "-layout", to, "-"], check=True, capture_output=True, text=True).stdout
     return text.split("\f")[:-1]
 
@@ -41,7 +40,7 @@ def test_each_page_of_a_printed_record_says_whose_it_is_which_version_and_its_nu
         assert f"sha256 {approved.current.content_hash}" in text
         assert f"{number} of {len(others) + 1}" in text
     for text in others:
-        assert " ".join(text.split("\n")[0].split()) == wording("orders-to-payments-version", "1.0")
+        assert " ".join(text.split("\n")[0].split()) == "Orders to payments Version 1.0 · Approved"
     whole = "\n".join([first, *others])
     assert "Contents" not in whole and "Sign out" not in whole
 

@@ -10,7 +10,6 @@ from playwright.sync_api import Browser, BrowserContext, Page, expect
 from registry.models import Integration, Person
 from tests.e2e.conftest import watched
 from tests.e2e.test_pages import sign_in
-from tests.wording import wording
 
 pytestmark = pytest.mark.browser
 
@@ -35,7 +34,7 @@ def test_the_dialog_is_opened_asked_and_left_by_keys(
     assert violations(page) == []
     picture(page, "search-dialog")
     page.keyboard.press("ArrowDown")
-    expect(chosen).to_have_text(wording("all-that-was-found"))
+    expect(chosen).to_have_text("All results")
     page.keyboard.press("ArrowDown")
     expect(chosen).to_contain_text("429 RATE_LIMITED")
     page.keyboard.press("Enter")
@@ -72,7 +71,7 @@ def test_the_page_answers_as_one_types(
     expect(page).to_have_url(re.compile(r"\?q=zzqqxx$"))
     page.keyboard.press("Control+a")
     page.keyboard.type("pyaments")
-    expect(page.get_by_text(wording("no-word-begins-with-pyaments-2"))).to_be_visible()
+    expect(page.get_by_text("No results for “pyaments”")).to_be_visible()
     page.locator("#q").blur()
     page.keyboard.press("j")
     page.keyboard.press("Enter")

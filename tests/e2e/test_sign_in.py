@@ -6,7 +6,6 @@ from playwright.sync_api import Page, expect
 from registry.models import SignIn, SignOff
 from tests.e2e.conftest import give_session, watched
 from tests.tools import identity_provider
-from tests.wording import wording
 
 pytestmark = [pytest.mark.browser, pytest.mark.django_db(transaction=True)]
 
@@ -70,7 +69,7 @@ def test_a_passkey_signs_in_and_its_answer_works_once(context, live_server, ann,
     page.goto(f"{live_server.url}/sign-in/passkey/")
     again = "(form, answer) => { form.elements.answer.value = answer; form.submit(); }"
     page.locator("[data-passkey]").evaluate(again, sent.value.post_data_json["answer"])
-    expect(page.get_by_role("alert")).to_contain_text(wording("passkey-not-accepted"))
+    expect(page.get_by_role("alert")).to_contain_text("This passkey was not accepted")
 
 
 def test_the_pages_are_accessible(context, live_server, ada, cora, catalog, flaws):

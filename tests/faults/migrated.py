@@ -5,13 +5,13 @@ start.
 import psycopg
 from psycopg import sql
 
-from server import pytest_plugin, template_database
 from server.embedded import Postgres
+from tests.support import servers, template_database
 
 
 def start(postgres: Postgres) -> None:
     """Start the server with a copy of the tests' cluster. Its template database becomes the registry's database."""
-    pytest_plugin.start_migrated(postgres)
+    servers.start_migrated(postgres)
     template, registry = map(sql.Identifier, (template_database.template_name(), "registry"))
     with psycopg.connect(postgres.url, dbname="postgres", autocommit=True) as server:
         server.execute(sql.SQL("DROP DATABASE {}").format(registry))

@@ -39,7 +39,6 @@ from registry.services.catalogue import entries as catalogs
 from registry.services.review import reviews, submitting, threads
 from tests import landscape
 from tests.console.browsing import browse
-from tests.wording import wording
 
 pytestmark = pytest.mark.faults
 
@@ -497,7 +496,7 @@ def test_one_who_signs_three_roles_on_three_pages_signs_one_and_reads_why(
         answers = race.all_at_once(*(posts(page, review, role, mallory) for role, page in pages.items()))
         first, *late = sorted(map(read, answers))
         assert (first[0], [status for status, _ in late]) == (302, [403, 403])
-        assert all(wording("nobody-signs-for-two-roles") in page for _, page in late)
+        assert all("No one can sign for two roles" in page for _, page in late)
     assert SignOff.objects.filter(review__in=rounds).count() == PAGE_ROUNDS
 
 
@@ -515,7 +514,7 @@ def test_whoever_signs_on_a_page_while_the_role_is_taken_reads_who_may_sign(
         )
         status, said = read(signed)
         came[status] += 1
-        assert status == 302 or wording("only-a-lead-of-the-consumers") in said
+        assert status == 302 or "Only a lead of the consumer's team signs this" in said
         assert SignOff.objects.filter(review=review).count() == (status == 302)
     assert set(came) == {302, 403}, f"only one order was ever tried: {came}"
 

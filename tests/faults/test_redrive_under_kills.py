@@ -11,7 +11,8 @@ import sys
 import pytest
 
 from server.places import PROJECT
-from tests.registry.dead_letters.brokers.servers import RABBITMQ, missing
+from tests.programs import skip_without
+from tests.registry.dead_letters.brokers.servers import RABBITMQ
 
 pytestmark = pytest.mark.faults
 
@@ -41,5 +42,5 @@ def test_letters_of_a_stream_take_effect_once_and_where_nobody_knows_a_person_is
 
 def test_letters_of_rabbitmqs_queue_and_stream_take_effect_once_twins_without_an_id_included() -> None:
     if not RABBITMQ.exists():
-        missing("RabbitMQ (Debian's rabbitmq-server)")
+        skip_without("rabbitmq-server")
     kept("quorum", "stream", policies=("resend", "hold"))

@@ -18,10 +18,9 @@ import pytest
 from django.conf import settings
 from psycopg import sql
 
-from server import template_database
 from server.embedded import postgres_bin
 from server.places import PROJECT
-from tests.wording import wording
+from tests.support import template_database
 
 SIGNED_BY = "8a88e3dd7409f195fd52db2d3cba5d72ca6709bf1d94121bf3748801b40f6f5c"
 """The public key that signed these databases. It is used for nothing else."""
@@ -115,7 +114,7 @@ def manage(database_url, *arguments):
 )
 def test_a_database_of_an_older_version_opens_with_all_its_proofs(restored, events, contents):
     output = manage(restored, "shell", "--no-imports", "-c", PROVE_AND_OPEN)
-    assert wording("unchanged-since-they-were-signed") in output
+    assert "unchanged since they were signed" in output
     assert events in output
     assert contents in output
     assert "all pages open" in output

@@ -20,7 +20,8 @@ import pytest
 
 from server.places import PROJECT
 from server.processes import Process, dying_with_parent, kill_group
-from tests.registry.dead_letters.brokers.servers import RABBITMQ, missing
+from tests.programs import skip_without
+from tests.registry.dead_letters.brokers.servers import RABBITMQ
 
 pytestmark = pytest.mark.faults
 
@@ -296,7 +297,7 @@ def copy(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Copy]:
 @pytest.mark.parametrize("bug", BUGS.values(), ids=BUGS)
 def test_a_planted_bug_is_noticed(bug: Bug, copy: Copy) -> None:
     if bug.needs and not bug.needs.exists():
-        missing(str(bug.needs))
+        skip_without(bug.needs.name)
     with copy.planted(bug):
         code, said = copy.test(*bug.noticed_by, RACES=str(bug.races))
     assert code == 1, said[-3_000:]

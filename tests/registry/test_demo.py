@@ -38,7 +38,6 @@ from registry.rules import ACROSS, Catalog, Facts, Landscape, Owner, check, chec
 from registry.services.accounts import tokens
 from registry.services.audit import events
 from registry.services.live import board
-from tests.wording import wording
 
 STORIES = files.stories()
 STEPS = [(story, step) for story in STORIES for step in story.steps]
@@ -177,7 +176,7 @@ def test_loading_makes_the_landscape_and_loading_again_changes_nothing(db: None,
     assert len(lines) == 1 + len(STORIES) + 3 + len(TOLD["tokens"]) + 1
     assert load() == "All there.\n"
     letters_lie_there()
-    assert load("--if-empty") == wording("there-are-integrations-already-nothing")
+    assert load("--if-empty") == "There are integrations already; nothing was loaded.\n"
     assert landscape() == once
     assert {(slug, state) for slug, _, state in once["integrations"]} == {(each.slug, each.state) for each in STORIES}
     versions = {(slug, f"{major}.{minor}", state) for slug, _, major, minor, state in once["revisions"]}

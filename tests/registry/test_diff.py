@@ -1,7 +1,6 @@
 """The difference between two design records, and its meaning."""
 
 import copy
-import time
 from typing import Any
 
 import pytest
@@ -9,7 +8,6 @@ import pytest
 from registry import diff
 from registry.diff import Change
 from registry.record import documents
-from tests.wording import wording
 
 OLD: dict[str, Any] = {
     "overview": {"purpose": "Take the money once."},
@@ -136,7 +134,7 @@ def test_json_in_another_order_of_names_says_the_same(before: str, after: str, k
 @pytest.mark.parametrize(
     ("path", "to", "breaking"),
     [
-        (("overview", "purpose"), wording("other-words"), False),
+        (("overview", "purpose"), "Other words.", False),
         (("contracts", 0, "policy", "retry", "max_retries"), 2, False),
         (("contracts", 0, "protocol"), "grpc", True),
         (("contracts", 0, "operations", 0, "path"), "/v2/payments", True),
@@ -156,35 +154,37 @@ def consequences(new: dict[str, Any]) -> list[str]:
 
 def test_more_retries_are_said_in_time_and_calls() -> None:
     assert consequences(changed("contracts", 0, "policy", "retry", "max_retries", to=3)) == [
-        f"payments-api: {wording('worst-case-time-per-call')} 2.2 s → 4.6 s (× 2.1)",
-        f"payments-api: {wording('calls-to-the-provider-at-worst')} 2 → 4 (× 2)",
-        f"payments-api: {wording('calls-per-minute-at-worst')} 1,200 → 2,400 (× 2)",
+        "payments-api: worst-case time per call 2.2 s → 4.6 s (× 2.1)",
+        "payments-api: calls to the provider at worst 2 → 4 (× 2)",
+        "payments-api: calls per minute at worst 1,200 → 2,400 (× 2)",
     ]
 
 
 def test_long_times_are_said_in_words() -> None:
     new = changed("contracts", 0, "policy", "retry", "attempt_timeout_ms", to=3_600_000)
-    assert consequences(new)[0] == f"payments-api: {wording('worst-case-time-per-call')} 2.2 s → 2 hours (× 3,273)"
+    assert consequences(new)[0] == "payments-api: worst-case time per call 2.2 s → 2 hours (× 3,273)"
 
 
 def test_a_lost_idempotency_key_is_said_in_words() -> None:
-    assert consequences(changed("contracts", 0, "idempotent", to=False)) == [wording("payments-api-retries-now")]
+    assert consequences(changed("contracts", 0, "idempotent", to=False)) == [
+        "payments-api: retries now include writes without an idempotency key"
+    ]
 
 
 def test_limits_and_the_breaker_are_said_in_numbers() -> None:
     new = changed("contracts", 0, "policy", "rate_limit", "requests_per_minute", to=300)
     new["contracts"][0]["policy"]["circuit_breaker"]["open_seconds"] = 10
     assert consequences(new) == [
-        wording("payments-api-the-breaker-stays", 30, 10, "0.33"),
-        f"payments-api: {wording('calls-allowed-per-minute')} 600 → 300 (−50 %)",
-        f"payments-api: {wording('calls-per-minute-at-worst')} 1,200 → 600 (−50 %)",
+        "payments-api: the breaker stays open for 30 s → 10 s (× 0.33)",
+        "payments-api: calls allowed per minute 600 → 300 (−50 %)",
+        "payments-api: calls per minute at worst 1,200 → 600 (−50 %)",
     ]
 
 
 def test_a_breaking_change_says_so() -> None:
     assert consequences(changed("contracts", 0, "protocol", to="grpc")) == [
         "payments-api: protocol REST/HTTPS → gRPC",
-        wording("breaking-somebody-who-relies"),
+        "Breaking: consumers of the approved version may fail.",
     ]
 
 
@@ -215,9 +215,9 @@ OPERATION = ("contracts", 0, "operations", 0)
     ("path", "to", "said", "breaking"),
     [
         (("contracts", 0, "definition", "proto"), PROTO.replace("id = 1", "id = 2"),
-         wording("api-id-id-has-the-number", 2, 1), True),
+         "api: Id.id has the number 2, no longer 1: old bytes are misread", True),
         (("contracts", 0, "definition", "proto"), PROTO.replace("}", "rpc Put (Id) returns (Id); }", 1),
-         wording("api-s-put-can-now"), False),
+         "api: S.Put can now be called", False),
         (("contracts", 0, "definition", "proto"), PROTO.replace("{ string", "{ /* A name. */ string"), "", False),
         (("contracts", 0, "definition", "proto"), "message {", "", True),
         (("contracts", 0, "definition", "graphql"), "type Query { a: String }",
@@ -241,12 +241,12 @@ def test_a_definition_breaks_by_what_it_says(path: tuple[str | int, ...], to: st
     place[path[-1]] = to
     records = (documents.parse(DEFINED), documents.parse(new))
     told = diff.consequences(*records)
-    last = [wording("breaking-somebody-who-relies")] if breaking else []
+    last = ["Breaking: consumers of the approved version may fail."] if breaking else []
     assert told == [*([said] if said else []), *last]
 
 
+@pytest.mark.large_input
 def test_sources_too_long_together_are_not_weighed_but_count_as_breaking() -> None:
-    begun = time.process_time()
     messages = "".join(f"message A{n} {{ string a = 1; }}" for n in range(6_000))
     records = []
     for word in ("x", "y"):
@@ -254,7 +254,6 @@ def test_sources_too_long_together_are_not_weighed_but_count_as_breaking() -> No
         contracts = [{"name": f"api-{n}", "definition": {"proto": f"{proto} message N{n} {{}}"}} for n in range(8)]
         records.append(documents.parse({"contracts": contracts}))
     told = diff.consequences(*records)
-    assert time.process_time() - begun < 8
     assert told[-1].startswith("Breaking: ")
     assert "api-0: the message x is gone" in told
     assert not any(each.startswith("api-7: ") for each in told)

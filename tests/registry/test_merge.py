@@ -9,7 +9,6 @@ from hypothesis import strategies as st
 from registry.merge import Conflict, Merged, merge
 from registry.record import DesignRecord, documents
 from tests.strategies import records
-from tests.wording import wording
 
 
 def contract(**fields: Any) -> dict[str, Any]:
@@ -56,7 +55,7 @@ def test_changes_to_different_fields_come_together(
 def test_a_field_both_changed_is_asked_about() -> None:
     base, mine, theirs = (record({"sla": {"rto": each}}) for each in ("PT1H", "PT2H", "PT3H"))
     result = merge(base, mine, theirs)
-    label = wording("service-levels-rto-acceptable")
+    label = "Service levels › RTO (acceptable downtime)"
     assert result.conflicts == (Conflict("sla.rto", label, "PT1H", "PT2H", "PT3H"),)
     assert (result.record, merge(base, mine, theirs, take={"sla.rto": "mine"}).record) == (theirs, mine)
 

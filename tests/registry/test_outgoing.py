@@ -12,7 +12,6 @@ from typing import Any
 import pytest
 
 from registry import outgoing_http
-from tests.wording import wording
 
 LOOPBACK = [ipaddress.ip_network("127.0.0.0/8")]
 
@@ -79,7 +78,7 @@ def test_this_machine_is_not_reached(receiver: str, host: str) -> None:
     port = receiver.rpartition(":")[2]
     with pytest.raises((outgoing_http.Refused, outgoing_http.Failed)) as refused:
         sent(f"http://{host}:{port}/200", allowed=())
-    assert "200" not in str(refused.value) or wording("not-a-public-address") in str(refused.value)
+    assert "200" not in str(refused.value) or "not a public address" in str(refused.value)
 
 
 def test_a_name_that_points_inside_at_the_moment_of_connecting_is_refused(
@@ -155,14 +154,14 @@ def test_an_operator_opens_a_network_inside() -> None:
         ("http://127.0.0.1:9000/", ""),
         ("http://hooks.example.com/", "is not https"),
         ("http://10.0.0.1/", "is not https"),
-        ("https://user:pw@hooks.example.com/", wording("holds-a-password-or-a-fragment")),
-        ("https://hooks.example.com/#x", wording("holds-a-password-or-a-fragment")),
-        ("ftp://hooks.example.com/", wording("is-not-a-web-address")),
-        ("file:///etc/passwd", wording("is-not-a-web-address")),
-        ("https://", wording("is-not-a-web-address")),
-        ("https://x:99999/", wording("is-not-a-web-address")),
-        ("https://[::1", wording("is-not-a-web-address")),
-        ("nonsense", wording("is-not-a-web-address")),
+        ("https://user:pw@hooks.example.com/", "contains a password or a fragment"),
+        ("https://hooks.example.com/#x", "contains a password or a fragment"),
+        ("ftp://hooks.example.com/", "is not a URL"),
+        ("file:///etc/passwd", "is not a URL"),
+        ("https://", "is not a URL"),
+        ("https://x:99999/", "is not a URL"),
+        ("https://[::1", "is not a URL"),
+        ("nonsense", "is not a URL"),
     ],
 )
 def test_which_addresses_may_be_given(url: str, fault: str) -> None:

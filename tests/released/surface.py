@@ -33,7 +33,7 @@ def surface() -> Surface:
         "routes": routes(),
         "API": api(),
         "commands": commands(),
-        "environment": written_in(ENVIRONMENT, ("server", "api", "registry", "console")),
+        "environment": written_in(ENVIRONMENT, ("server", "api", "registry", "console", "tests/support")),
         "metrics": metrics(),
         "SDK": sdk_surface.list_python_names(),
         "SDK commands": sdk_surface.list_python_commands(),

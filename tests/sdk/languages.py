@@ -10,16 +10,16 @@ from sdk_contract.__main__ import run
 from sdk_contract.cases import CASES, Case
 
 from server.places import PROJECT
-from tests.programs import installed
+from tests.programs import find_program
 
 
 def require_java() -> None:
-    installed("javac", package="default-jdk-headless", required_by="REQUIRE_JAVA")
-    installed("mvn", package="maven", required_by="REQUIRE_JAVA")
+    find_program("javac")
+    find_program("mvn")
 
 
 def require_node() -> None:
-    installed("npm", package="npm", required_by="REQUIRE_NODE")
+    find_program("npm")
 
 
 def problems(harness: list[str], cases: list[Case]) -> list[tuple[str, str]]:

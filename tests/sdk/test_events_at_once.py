@@ -14,7 +14,6 @@ import pytest
 from integration_registry import process_once, process_once_async, schema
 
 from tests.database import owner_url
-from tests.wording import wording
 
 WORKERS, EVENTS = 6, 15
 
@@ -156,7 +155,7 @@ def test_what_its_caller_began_is_theirs_to_end(tables: psycopg.Connection, auto
     with (
         psycopg.connect(owner_url(), autocommit=autocommit) as connection,
         connection.transaction(),
-        pytest.raises(RuntimeError, match=wording.pattern("commit-it-or-roll-it")),
+        pytest.raises(RuntimeError, match="commit it or roll it back before"),
     ):
         process_once(connection, "e-1", "payers", lambda _: None, table="race_processed_events")
     assert tables.execute("SELECT count(*) FROM race_processed_events").fetchone() == (0,)

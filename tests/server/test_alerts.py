@@ -13,7 +13,7 @@ from django.test import Client
 from registry.models import Integration
 from server.front import numbers
 from server.places import PROJECT
-from tests.programs import installed
+from tests.programs import find_program
 
 DEPLOYED = PROJECT / "deploy" / "prometheus"
 RULES = DEPLOYED / "rules" / "registry.yml"
@@ -33,7 +33,7 @@ BAD_DAYS: dict[str, tuple[str, int, int, int]] = {
 
 def promtool(*arguments: object, said: bytes = b"", cwd: Path = DEPLOYED) -> str:
     """Run promtool and return its output. Skip the test if it isn't installed."""
-    binary = installed("promtool", package="prometheus", required_by="REQUIRE_PROMTOOL")
+    binary = find_program("promtool")
     done = subprocess.run(
         [binary, *map(str, arguments)], input=said, capture_output=True, timeout=60, check=False, cwd=cwd
     )

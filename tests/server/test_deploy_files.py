@@ -10,6 +10,7 @@ import yaml
 
 from registry.services.operations.deploy_checks import MAP_PACKAGES
 from server.places import PROJECT
+from tests.programs import skip_without
 
 CHART = str(PROJECT / "deploy" / "helm" / "integration-registry")
 NEEDED = "--set=host=registry.example,image.repository=images.example/registry"
@@ -17,7 +18,7 @@ NEEDED = "--set=host=registry.example,image.repository=images.example/registry"
 
 def run(name, *arguments, **environment):
     if not shutil.which(name):
-        (pytest.fail if os.environ.get("REQUIRE_HELM") else pytest.skip)(f"{name} is not installed.")
+        skip_without(name)
     environment |= {"PATH": os.environ["PATH"]}
     return subprocess.run([name, *arguments], cwd=PROJECT, env=environment, capture_output=True, text=True)
 

@@ -18,7 +18,6 @@ from server.environment import (
     redis_address,
     words,
 )
-from tests.wording import wording
 
 
 def test_a_variable_wins_over_its_file(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
@@ -37,7 +36,7 @@ def test_a_missing_variable_is_named_with_its_mend() -> None:
 
 def test_a_file_that_cannot_be_read_is_named(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("THING_FILE", "/nowhere/secret")
-    with pytest.raises(BadEnvironment, match=wording.pattern("thing-file-names-nowhere-secret")):
+    with pytest.raises(BadEnvironment, match="THING_FILE names /nowhere/secret, which cannot be read: No such file"):
         env("THING")
 
 
@@ -49,13 +48,13 @@ def test_flags_are_read_in_plain_words(monkeypatch: pytest.MonkeyPatch, text: st
 
 def test_a_flag_that_is_neither_is_refused(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("THING", "maybe")
-    with pytest.raises(BadEnvironment, match=wording.pattern("thing-is-maybe-write-or", 1, 0)):
+    with pytest.raises(BadEnvironment, match="THING is 'maybe'; write 1 or 0"):
         flag("THING", default=True)
 
 
 def test_a_number_that_is_none_is_refused(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("PORT", "eighty")
-    with pytest.raises(BadEnvironment, match=wording.pattern("port-is-eighty-write-a-whole")):
+    with pytest.raises(BadEnvironment, match="PORT is 'eighty'; write a whole number"):
         number("PORT", default=8000)
 
 

@@ -22,7 +22,7 @@ def pooled(tmp_path):
     """The URL of the test database behind a PgBouncer."""
     program = shutil.which("pgbouncer", path="/usr/sbin:/usr/bin")
     if not program or drops_to_nobody():
-        pytest.skip("PgBouncer is not installed here: what works behind it is not checked.")
+        pytest.skip("pgbouncer: apt install pgbouncer")
     parts, port = urlsplit(owner_url()), free_port()
     told = {"host": parts.hostname or "", "port": parts.port or 5432, "user": parts.username or ""}
     told |= dict(parse_qsl(parts.query))

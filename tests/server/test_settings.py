@@ -8,7 +8,6 @@ import sys
 import pytest
 
 from server.places import PROJECT
-from tests.wording import wording
 
 SHOWN = """
 import json
@@ -51,4 +50,4 @@ def test_production_is_strict_whatever_else_is_set() -> None:
 
 def test_an_unknown_mode_is_refused() -> None:
     done = read_settings("DEBUG", MODE="prod")
-    assert wording("mode-is-prod-write-development") in done.stderr
+    assert "MODE is 'prod'; write development or production." in done.stderr

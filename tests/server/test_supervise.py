@@ -20,7 +20,6 @@ from server.places import PROJECT
 from server.processes import free_port
 from server.unprivileged import postgres_home
 from tests.faults import migrated
-from tests.wording import wording
 
 pytestmark = pytest.mark.faults
 
@@ -196,7 +195,7 @@ def test_two_do_not_share_one_state(running: Registry) -> None:
     second = Registry(running.told.parent)
     second.told = running.told.with_name("told by the second")
 
-    assert wording("the-registry-is-already-running", pid=running.pid) in second.refusal()
+    assert f"The registry is already running here (process {running.pid})" in second.refusal()
     assert until(running.answers)
 
 
@@ -206,7 +205,7 @@ def test_a_port_in_use_is_named_before_anything_starts(registry: Registry) -> No
         taken.listen()
         said = registry.refusal()
 
-    assert wording("port-of-is-in-use-choose", "127.0.0.1", port=registry.port, next_port=registry.port + 1) in said
+    assert f"Port {registry.port} of 127.0.0.1 is in use. Choose another: PORT={registry.port + 1} make run" in said
     assert not (registry.state / "postgres").exists()
 
 

@@ -2,9 +2,7 @@
 
 import atexit
 import json
-import os
 import select
-import shutil
 import subprocess
 from dataclasses import dataclass
 from functools import cache
@@ -12,6 +10,8 @@ from pathlib import Path
 from typing import Any
 
 import pytest
+
+from tests.programs import find_program
 
 HERE = Path(__file__).parent
 TOO_LONG_S = 300
@@ -69,14 +69,6 @@ def node_statuses(dialect: str, text: str, calls: list[tuple[str, str]]) -> list
     return list(_answer(dialect, "modules.mjs", {"dialect": dialect, "text": text, "calls": calls})["statuses"])
 
 
-def program(name: str) -> str:
-    """Return the path of a program. Skip the test if it isn't installed."""
-    found = shutil.which(name)
-    if found is None:
-        (pytest.fail if name in os.environ.get("REQUIRE_PROGRAMS", "").split() else pytest.skip)(f"no {name}")
-    return found
-
-
 def _answer(package: str, script: str, asked: dict[str, Any]) -> dict[str, Any]:
     done = subprocess.run(
         [_node(package), "--expose-gc", script],
@@ -93,10 +85,7 @@ def _answer(package: str, script: str, asked: dict[str, Any]) -> dict[str, Any]:
 
 
 def _node(package: str) -> str:
-    node = shutil.which("node")
-    if node and (HERE / "node_modules" / package).is_dir():
-        return node
-    reason = f"no {package}: run `npm ci` in tests/tools" if node else "no node"
-    if os.environ.get("REQUIRE_NODE"):
-        pytest.fail(reason)
-    pytest.skip(reason)
+    node = find_program("node")
+    if not (HERE / "node_modules" / package).is_dir():
+        pytest.skip("tools for Node.js: npm ci --prefix tests/tools")
+    return node

@@ -2,7 +2,6 @@
 
 import hashlib
 import os
-import shutil
 import urllib.request
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
@@ -10,6 +9,7 @@ from pathlib import Path
 import pytest
 
 from server.places import PROJECT
+from tests.programs import find_program
 
 CENTRAL = "https://repo.maven.apache.org/maven2"
 HERE = Path(__file__).parent
@@ -18,10 +18,8 @@ KEPT = PROJECT / "var" / "jars"
 
 def java() -> str:
     """Return the path of `java`. Skip the test if no JDK is installed, because the tests run source files."""
-    found = shutil.which("java")
-    if found is None or shutil.which("javac") is None:
-        pytest.skip("no JDK here")
-    return found
+    find_program("javac")
+    return find_program("java")
 
 
 def classpath(library: str) -> str:
@@ -34,7 +32,7 @@ def classpath(library: str) -> str:
         with ThreadPoolExecutor(4) as callers:
             found = list(callers.map(lambda each: _jar(*each), wanted))
     except OSError as away:
-        pytest.skip(f"no jars: {away}")
+        pytest.skip(f"jars: Maven Central can't be reached ({away})")
     return os.pathsep.join(map(str, found))
 
 

@@ -8,7 +8,6 @@ from registry.models import Integration, Person
 from registry.services.authoring import integrations, surveys
 from tests.api.checked import CheckedClient
 from tests.api.conftest import Speak
-from tests.wording import wording
 
 ALL = "/api/v1/findings"
 
@@ -46,8 +45,8 @@ def test_the_landscape_is_told_with_both_sides(feeds: list[Integration], client_
             "code": "topic-differs",
             "severity": "warning",
             "message": "orders.events has 12 partitions here, 6 in feed-6.",
-            "fix": wording("see-what-the-broker-has-and"),
-            "mend": wording("see-what-the-broker-has-and"),
+            "fix": "Check the topic on the broker and correct the wrong record.",
+            "mend": "Check the topic on the broker and correct the wrong record.",
             "others": [{"integration": "feed-6", "version": "0.1", "state": "draft", "path": "topics[orders.events]"}],
         }
     ]

@@ -14,7 +14,6 @@ from registry.services.review import reviews
 from tests.api.checked import CheckedClient
 from tests.api.conftest import Speak
 from tests.landscape import document
-from tests.wording import wording
 
 LIST = "/api/v1/integrations"
 ONE = f"{LIST}/orders-to-payments"
@@ -89,15 +88,15 @@ def test_bad_values_are_named_with_their_mend(draft: Revision, client_of_ann: Ch
     assert answer.json()["errors"] == [
         {
             "pointer": "contracts[payments-api].policy.retry.max_retries",
-            "detail": wording("is-more-than", 10),
+            "detail": "is more than 10",
             "fix": "Write 10 or less.",
             "mend": "Write 10 or less.",
         },
         {
             "pointer": "contracts[payments-api].policy.retry.strategie",
-            "detail": wording("is-not-a-field-of-a"),
-            "fix": wording("did-you-mean-strategy"),
-            "mend": wording("did-you-mean-strategy"),
+            "detail": "is not a field of a design record",
+            "fix": "Did you mean strategy?",
+            "mend": "Did you mean strategy?",
         },
     ]
     draft.refresh_from_db()
@@ -114,7 +113,7 @@ def test_an_approved_revision_is_read_by_version_and_alias_and_never_written(
         f"{ONE}/revisions/1.0", "{}", content_type="application/json", headers={"If-Match": by_version["ETag"]}
     )
     assert answer.status_code == 409
-    assert wording("start-a-new-draft") in answer.json()["fix"]
+    assert "Start a new draft" in answer.json()["fix"]
     assert client_of_ann.get(DRAFT).status_code == 404
 
 
@@ -286,14 +285,14 @@ def test_a_difference_is_told_field_by_field(next_draft: Revision, client_of_ann
     assert told["consequences"] == [
         {
             "about": "payments-api",
-            "what": wording("a-first-byte-may-take"),
+            "what": "time limit for the first byte",
             "before": "2 s",
             "after": "1.5 s",
             "ratio": "−25 %",
             "verdict": "neutral",
             "note": "",
             "path": "contracts[payments-api].policy.timeouts.read_ms",
-            "sentence": wording("payments-api-time-limit-for", 2, "1.5", 25),
+            "sentence": "payments-api: time limit for the first byte 2 s → 1.5 s (−25 %)",
         }
     ]
     assert client_of_ann.get(f"{ONE}/diff?from=7.7").status_code == 404

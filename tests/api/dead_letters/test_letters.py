@@ -26,7 +26,6 @@ from registry.models import (
 from tests import letters
 from tests.api.conftest import Issue, Speak, with_token
 from tests.states import shared_fixture
-from tests.wording import wording
 
 pytestmark = pytest.mark.usefixtures("ann_in_team")
 
@@ -296,4 +295,4 @@ def test_what_is_uncertain_is_resolved_by_its_consumer(source: DeadLetterSource,
     assert returns.resolve(source.integration, [attempt.pk]) == 1
     other.refresh_from_db()
     item = RedriveItem.objects.get()
-    assert (other.state, item.state, item.note) == ("resolved", "sent", wording("its-consumer-reported-it-done"))
+    assert (other.state, item.state, item.note) == ("resolved", "sent", "Its consumer reported that it was processed.")

@@ -13,7 +13,6 @@ from openfeature.provider import AbstractProvider
 
 from registry.models import Integration, Release
 from tests.api.conftest import Issue
-from tests.wording import wording
 
 FLAGS = "/ofrep/v1/evaluate/flags"
 KEY = "orders-to-payments.payments-api"
@@ -72,7 +71,7 @@ def test_an_unknown_key_is_a_flag_that_is_not_found(service: Client, key: str) -
     assert answer.json() == {
         "key": key,
         "errorCode": "FLAG_NOT_FOUND",
-        "errorDetails": wording("no-such-setting-is-served-to"),
+        "errorDetails": "No such setting is served to this token.",
     }
 
 

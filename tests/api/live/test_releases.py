@@ -8,7 +8,6 @@ from registry.models import Environment, Integration, Person, Release
 from registry.services.catalogue import entries as catalogs
 from tests.api.conftest import Issue, Speak, with_token
 from tests.registry.services.live.test_overrides import PATCH, approve_next
-from tests.wording import wording
 
 ONE = "/api/v1/integrations/orders-to-payments"
 
@@ -66,7 +65,7 @@ def test_an_override_is_begun_seen_and_ended(
     assert beyond.json()["errors"] == [
         {
             "pointer": "contracts[payments-api].policy.retry.max_retries",
-            "detail": wording("is-more-than", 10),
+            "detail": "is more than 10",
             "fix": "Write 10 or less.",
             "mend": "Write 10 or less.",
         }

@@ -158,7 +158,7 @@ public class Read {
 """
 
 
-@pytest.mark.skipif(not shutil.which("java"), reason="there is no Java here to read them")
+@pytest.mark.skipif(not shutil.which("java"), reason="java: apt install default-jdk-headless")
 def test_java_reads_every_name_and_value_as_it_was(tmp_path: Path) -> None:
     given = {
         "topics[arn:aws:sns:eu]": "a = b",

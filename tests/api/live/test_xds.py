@@ -23,7 +23,6 @@ from registry.services.live import releases
 from server.places import PROJECT
 from tests.api.conftest import Issue
 from tests.registry.dialects import proxies
-from tests.wording import wording
 
 CLUSTERS, ROUTES = "/v3/discovery:clusters", "/v3/discovery:routes"
 NAME = "orders-to-payments/payments-api"
@@ -83,7 +82,7 @@ def test_a_node_that_goes_on_with_an_older_version_has_refused_the_new_one(
     newest = ask(service, node=node, version_info=first).json()["version_info"]
     report = InstanceReport.objects.get()
     assert (report.release_number, report.refused_number) == (release.number, second.number)
-    assert report.refused_reason == wording("envoy-goes-on-with-what-it")
+    assert report.refused_reason == "Envoy keeps its previous configuration. See Envoy's log for the reason."
     ask(service, node=node, version_info=newest)
     report.refresh_from_db()
     assert (report.release_number, report.refused_number) == (second.number, None)
@@ -209,7 +208,9 @@ def test_what_envoy_itself_refuses_is_seen(
     """Envoy refuses a cluster if the file with its CA certificates is missing."""
     with following(live_server, issue, tmp_path):
         monkeypatch.setattr(envoy, "TRUSTED", str(tmp_path / "missing.crt"))
-        refused = InstanceReport.objects.filter(refused_reason=wording("envoy-goes-on-with-what-it"))
+        refused = InstanceReport.objects.filter(
+            refused_reason="Envoy keeps its previous configuration. See Envoy's log for the reason."
+        )
         until(refused.exists, tmp_path / "log")
     assert refused.get().instance.name == "sidecar clusters"
     assert "missing.crt" in (tmp_path / "log").read_text()

@@ -23,7 +23,6 @@ from registry.services.monitoring import heartbeat
 from tests import letters
 from tests.api.checked import CheckedClient
 from tests.api.conftest import Issue, with_token
-from tests.wording import wording
 
 
 def numbers(client: Client) -> dict[str, float]:
@@ -64,7 +63,7 @@ def test_dead_letters_are_counted_and_the_books_checked(approved: Integration, o
     at = letters.broker(Environment.objects.get(slug="production"))
     source = letters.source(approved, at, by=ops, place="orders.dead", depth=7, looked_at=timezone.now())
     source.oldest_at = timezone.now() - timedelta(hours=1)
-    source.trouble = wording("rabbitmq-does-not-answer")
+    source.trouble = "RabbitMQ does not answer."
     source.save()
     letters.letter(source)
     ledger.check()

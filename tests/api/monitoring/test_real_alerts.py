@@ -17,7 +17,7 @@ from server.demo_clients.alerting import Notification, alerting, programs
 from server.processes import last_lines
 from tests import landscape
 from tests.api.conftest import Issue
-from tests.programs import installed
+from tests.programs import find_program
 
 pytestmark = pytest.mark.faults
 
@@ -58,7 +58,7 @@ def test_an_open_circuit_breaker_notifies_the_receiver_and_prevents_a_release(
     tmp_path: Path,
 ) -> None:
     if not programs():
-        installed("prometheus", package="prometheus prometheus-alertmanager", required_by="REQUIRE_PROMTOOL")
+        find_program("prometheus")
     settings.METRICS_TOKEN = "let-me-see"
     _, token = tokens.issue_personal(name="Alertmanager", person=oncall, by=oncall)
     _, of_service = issue("order-service", "production")

@@ -13,7 +13,6 @@ from tests import landscape
 from tests.api.checked import CheckedClient
 from tests.api.conftest import Issue, Speak, with_token
 from tests.registry.services.monitoring.test_scenario_results import FAILS, PAID, SCENARIOS
-from tests.wording import wording
 
 ADDRESS = "/api/v1/integrations/orders-to-payments/scenario-results"
 
@@ -68,7 +67,7 @@ def test_a_version_keeps_its_own_results(approved: Integration, speak: Speak, an
 def test_without_a_version_in_force_one_must_be_named(draft: Revision, speak: Speak, ann: Person) -> None:
     client = speak(ann)
     answer = client.get(ADDRESS)
-    assert (answer.status_code, answer.json()["fix"]) == (422, wording("name-a-version-such-as"))
+    assert (answer.status_code, answer.json()["fix"]) == (422, "Name a version, such as draft.")
     assert post(client, {"scenario": PAID, "outcome": "passed"}).status_code == 422
     assert post(client, {"scenario": PAID, "outcome": "passed"}, version="draft").status_code == 200
 

@@ -10,7 +10,7 @@ from django.urls import reverse
 from registry.models import Person, Token
 from registry.services.accounts import passwords, tokens
 from tests import landscape
-from tests.wording import wording
+from tests.console.browsing import markup
 
 
 @pytest.fixture
@@ -36,25 +36,25 @@ def test_a_wrong_sign_in_says_what_to_do(client: Client, ann: Person, name: str,
     answer = client.post("/sign-in/", {"username": name, "password": password})
     assert answer.status_code == 200
     page = answer.content.decode()
-    assert wording("wrong-user-name-or-password") in page or "This field is required" in page
+    assert "Wrong user name or password" in page or "This field is required" in page
 
 
 @pytest.mark.parametrize("theme", ["light", "dark"])
 def test_the_chosen_theme_is_in_the_page_from_the_start(by_ann: Client, theme: str) -> None:
     answer = by_ann.post("/account/theme/", {"theme": theme, "next": "/rules/"})
     assert answer["Location"] == "/rules/"
-    assert f'<html lang="en" data-theme="{theme}">' in by_ann.get("/rules/").content.decode()
+    assert f'<html lang="en" data-theme="{theme}">' in markup(by_ann.get("/rules/"))
 
 
 def test_the_theme_of_the_system_is_chosen_by_forgetting_the_cookie(by_ann: Client) -> None:
     by_ann.post("/account/theme/", {"theme": "dark"})
     by_ann.post("/account/theme/", {"theme": "system"})
-    assert "data-theme" not in by_ann.get("/rules/").content.decode().split("<head>")[0]
+    assert "data-theme" not in markup(by_ann.get("/rules/")).split("<head>")[0]
 
 
 def test_a_theme_nobody_offered_is_never_written_into_the_page(by_ann: Client) -> None:
     by_ann.cookies["theme"] = '"><script>'
-    assert "<script>" not in by_ann.get("/rules/").content.decode().split("<head>")[0]
+    assert "<script>" not in markup(by_ann.get("/rules/")).split("<head>")[0]
 
 
 def test_a_theme_is_chosen_on_this_site_only(by_ann: Client) -> None:
@@ -108,7 +108,7 @@ def test_a_revoked_token_opens_nothing(by_ann: Client, ann: Person) -> None:
     token, plain = tokens.issue_personal(name="laptop", person=ann, by=ann)
     assert by_ann.post(reverse("token-revoke", args=[token.pk])).status_code == 302
     assert tokens.find(plain) is None
-    assert wording("refused-from-now-on") in by_ann.get(reverse("account")).content.decode()
+    assert "is revoked." in by_ann.get(reverse("account")).content.decode()
 
 
 def test_nobody_revokes_the_token_of_somebody_else(client: Client, ann: Person, mallory: Person) -> None:
@@ -123,7 +123,7 @@ def test_too_many_wrong_passwords_close_the_door_for_a_while(client: Client, ann
     for _ in range(passwords.MAX_SIGN_INS):
         client.post("/sign-in/", {"username": "ann", "password": "wrong"})
     answer = client.post("/sign-in/", {"username": "ann", "password": "ann"})
-    assert wording("wait-minutes", 15) in answer.content.decode()
+    assert "Wait 15 minutes" in answer.content.decode()
     assert "_auth_user_id" not in client.session
     assert client.post("/admin/login/", {"username": "ann", "password": "ann"})["Location"].startswith("/sign-in/")
     elsewhere = client.post("/sign-in/", {"username": "ann", "password": "ann"}, REMOTE_ADDR="192.0.2.7")

@@ -19,7 +19,6 @@ from registry.services.audit import events
 from registry.services.review import reviews
 from tests.console.accounts.steps import CHOSEN, NEW_PASSWORD, add_app, is_signed_in, mailed_link, sign_in
 from tests.console.browsing import browse
-from tests.wording import wording
 
 
 @pytest.fixture
@@ -71,7 +70,7 @@ def test_a_password_from_an_administrator_neither_signs_in_nor_signs(
 ):
     known = "told-on-the-phone"
     root.post(f"/admin/registry/person/{ann.pk}/password/", {"password1": known, "password2": known})
-    with pytest.raises(NotAllowed, match=wording.pattern("someone-else-has-set-your-password")):
+    with pytest.raises(NotAllowed, match="Someone else has set your password"):
         reviews.sign(review, role="author", by=ann, password=known, seen_hash=review.content_hash)
     assert sign_in(client, "ann", known)["Location"] == "/sign-in/new-password/"
     with django_assert_num_queries(2):

@@ -21,7 +21,6 @@ from tests import landscape, letters
 from tests.console.accounts.steps import is_signed_in, logged, mailed_link, sign_in
 from tests.console.browsing import browse, text
 from tests.tools import identity_provider
-from tests.wording import wording
 
 SIGN = "/integrations/orders-to-payments/review/sign/approver/"
 GROUPS = {"staff": [], "board": ["role:approvers"], "pay": ["lead:payments"], "guests": ["external", "team:checkout"]}
@@ -140,14 +139,14 @@ def test_a_deactivated_user_stays_out(provider, ada):
 def test_an_answer_only_works_in_the_browser_that_asked(provider, client):
     back = at_provider(target(client.get("/sign-in/sso/?next=/rules/")))
     other = Client()
-    assert wording("sign-in-started-in-another-browser") in text(other.get(back, follow=True))
+    assert "was started in another browser" in text(other.get(back, follow=True))
     assert client.get(back)["Location"] == "/rules/"
 
 
 @pytest.mark.parametrize("name", ["nonce", "code_challenge"])
 def test_an_answer_to_another_request_is_refused(provider, client, name):
     url = target(client.get("/sign-in/sso/")).copy_set_param(name, "x" * 43)
-    assert wording("single-sign-on-is-not-working") in text(client.get(at_provider(url), follow=True))
+    assert "Single sign-on is not working" in text(client.get(at_provider(url), follow=True))
 
 
 def test_without_its_provider_the_registry_explains_and_still_signs_out(provider, settings):
@@ -155,7 +154,7 @@ def test_without_its_provider_the_registry_explains_and_still_signs_out(provider
     settings.OIDC_ISSUER += "/gone"
     assert client.post("/sign-out/")["Location"] == "/sign-in/"
     assert not is_signed_in(client)
-    assert wording("single-sign-on-is-not-working") in text(client.get("/sign-in/sso/", follow=True))
+    assert "Single sign-on is not working" in text(client.get("/sign-in/sso/", follow=True))
     settings.OIDC_ISSUER = ""
     assert client.get("/sign-in/sso/").status_code == 404
 
@@ -194,7 +193,7 @@ def test_an_old_session_at_the_provider_does_not_sign(provider, review):
     client = enter(cookies=cookies)
     httpx.get(f"{provider.issuer}/earlier", cookies=cookies, verify=False, trust_env=False).raise_for_status()
     url = start_signing(client, review).copy_remove_param("max_age").copy_remove_param("prompt")
-    assert wording("no-new-sign-in") in text(client.get(at_provider(url, cookies=cookies), follow=True))
+    assert "did not confirm a new sign-in" in text(client.get(at_provider(url, cookies=cookies), follow=True))
     assert not SignOff.objects.exists()
 
 

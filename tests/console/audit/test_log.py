@@ -11,7 +11,6 @@ from registry.models import Environment, Event, Integration, Person
 from registry.services.notifications import webhooks
 from tests import letters
 from tests.console.browsing import browse, text
-from tests.wording import wording
 
 
 def test_an_act_is_said_in_words_beside_its_kind(approved: Integration, ops: Person, oncall: Person) -> None:
@@ -19,7 +18,7 @@ def test_an_act_is_said_in_words_beside_its_kind(approved: Integration, ops: Per
     source = letters.source(approved, at, by=ops)
     decided.park(source, [letters.letter(source).pk], why="Until Monday", by=oncall)
     page = browse(ops).get(reverse("audit-log"), {"kind": "letter."})
-    assert wording("dead-letters-are-parked-letter") in text(page)
+    assert "Dead letters parked letter.parked" in text(page)
     assert '<option value="letter.parked">Dead letters parked</option>' in page.content.decode()
 
 
@@ -27,8 +26,8 @@ def test_a_webhook_may_ask_for_what_becomes_of_dead_letters(ada: Person) -> None
     kinds = ["letter.assigned", "source.mode_changed"]
     made, _ = webhooks.save(name="Pager", url="https://93.184.216.34/", kinds=kinds, is_active=True, by=ada)
     page = browse(ada).get(reverse("webhook", args=[made.pk]))
-    assert wording("a-source-of-dead-letters-is") in text(page)
-    assert wording("dead-letters-are-handed-to") in text(page)
+    assert "Dead-letter source: reading mode changed" in text(page)
+    assert "Dead letters assigned" in text(page)
 
 
 @pytest.mark.parametrize(

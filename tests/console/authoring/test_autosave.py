@@ -19,7 +19,6 @@ from registry.services.authoring import revisions
 from registry.services.review import submitting
 from tests import landscape
 from tests.console import browsing
-from tests.wording import wording
 
 EDIT = "/integrations/orders-to-payments/edit"
 OVERVIEW, PARTIES, CONTRACTS = f"{EDIT}/overview/", f"{EDIT}/parties/", f"{EDIT}/contracts/"
@@ -103,7 +102,7 @@ def test_an_autosave_that_changes_nothing_and_a_look_count_their_queries(
 
 def test_findings_come_with_each_save(browser: Client) -> None:
     answer = autosave(browser, OVERVIEW, form(browser, OVERVIEW) | {"overview.criticality": "critical"})
-    assert wording("impact-if-down-is-not-stated") in answer["parts"]
+    assert "Impact if down is not stated" in answer["parts"]
     swapped = set(re.findall(r'id="([^"]*)"[^>]*hx-swap-oob', answer["parts"]))
     assert swapped == {"rail", "summary", "f-overview-impact_if_down-notes"}
 
@@ -122,8 +121,8 @@ def test_values_that_cannot_be_kept_hold_nothing_else_back(
     wrong = {"contracts.0.protocol": "pigeon", "contracts.0.policy.retry.max_retries": "many"}
     typed = form(browser, CONTRACTS) | wrong | {"contracts.0.policy.retry.base_delay_ms": "250"}
     answer = autosave(browser, CONTRACTS, typed)
-    assert (answer["state"], answer["said"]) == ("problems", wording("saved-except-for-values", 2))
-    assert f"Max retries</strong> {wording('is-not-a-whole-number')}" in answer["parts"]
+    assert (answer["state"], answer["said"]) == ("problems", "Saved, except for 2 values")
+    assert "Max retries</strong> is not a whole number" in answer["parts"]
     now = saved(integration)
     assert now["contracts"][0]["policy"]["retry"].pop("base_delay_ms") == 250
     before["contracts"][0]["policy"]["retry"].pop("base_delay_ms", None)
@@ -152,7 +151,7 @@ def test_what_is_typed_while_a_review_runs_is_refused_and_said(browser: Client, 
     submitting.submit(draft, by=ann, if_match=draft.etag, change_note="First")
     answer = autosave(browser, OVERVIEW, typed)
     assert answer["state"] == "refused"
-    assert wording("is-in-review-so-its-text") in answer["said"]
+    assert "is in review and can't be edited. Withdraw the review" in answer["said"]
 
 
 # --- two at once ------------------------------------------------------------------------------------------------------
@@ -228,7 +227,7 @@ def test_a_field_both_changed_is_not_saved_until_somebody_chose(
     assert autosave(browser, OVERVIEW, typed)["state"] == "clash"
     assert saved(integration)["overview"]["purpose"] == "Theirs."
     page = browser.post(OVERVIEW, typed)
-    assert wording("ben-osei-saved-this-meanwhile") in page.content.decode()
+    assert "Ben Osei saved changes in the meantime" in page.content.decode()
     after = browser.post(OVERVIEW, browsing.form(page) | {"all": "mine"}, follow=True)
     assert 'data-tags="settled"' in after.content.decode()
     assert saved(integration)["overview"]["purpose"] == "Mine."
@@ -314,7 +313,7 @@ def test_more_than_can_be_taken_is_refused_in_words(browser: Client, integration
     for typed in ({"overview.purpose": "x" * 2_100_000}, {f"overview.{place}": "" for place in range(20_001)}):
         page = browser.post(url, typed)
         assert page.status_code == 413
-        assert wording("larger-than-the-limit-of-mb", 2) in page.content.decode()
+        assert "larger than the limit of 2 MB" in page.content.decode()
         answer = browser.post(url, urlencode(typed), "application/x-www-form-urlencoded", headers=SCRIPT)
         assert (answer.status_code, answer["Content-Type"]) == (413, "text/plain")
     assert saved(integration) == before
@@ -353,8 +352,8 @@ def test_text_is_checked_line_by_line_while_it_is_typed_and_not_saved(
     second = next(at for at, line in enumerate(lines, 1) if "max_retries: two" in line)
     assert answer["lines"] == {str(first): "problem", str(second): "problem"}
     assert [each.split(" Choose")[0].split(" Write")[0] for each in said(answer)] == [
-        wording("line-overview-criticality-is", first=first),
-        wording("line-contracts-payments-api-policy", second=second),
+        f"Line {first} overview.criticality is not one of the choices.",
+        f"Line {second} contracts[payments-api].policy.retry.max_retries is not a whole number.",
     ]
     assert saved(integration) == before
 
@@ -374,13 +373,13 @@ def test_findings_stand_on_their_lines(browser: Client) -> None:
     [
         ("overview:\n  purpose: a\n  purpose: b\n", 3, "occurs twice"),
         ("overview: {}\nsla: *a\n", 2, "an anchor"),
-        ("overview:\n  purpose: 'a\x07'\n", 2, wording("holds-a-character-that-cannot")),
+        ("overview:\n  purpose: 'a\x07'\n", 2, "contains a character that cannot be displayed"),
         ("overview:\n\tpurpose: x\n", 2, "a tab indents this line"),
         ("overview: !!python/object:os.system x", 1, "the tag"),
-        ("overview:\n" + "  - " * 5_000, 2, wording("is-nested-more-than-levels", 60)),
-        ("- 1\n" * 160_000, 150_000, wording("contains-more-than-values", "150,000")),
-        ("", 1, wording("is-not-a-design-record")),
-        ("\n\nsla: 3\n", 3, wording("is-not-a-group-of-fields")),
+        ("overview:\n" + "  - " * 5_000, 2, "is nested more than 60 levels deep"),
+        ("- 1\n" * 160_000, 150_000, "contains more than 150,000 values"),
+        ("", 1, "is not a design record"),
+        ("\n\nsla: 3\n", 3, "is not a group of fields"),
     ],
 )
 def test_hostile_text_gets_a_line_and_a_mend(browser: Client, text: str, line: int, words: str) -> None:
@@ -398,11 +397,11 @@ def test_a_script_saves_the_text_and_gets_what_others_saved(
     assert (first["state"], first["merged"]) == ("saved", None)
     save_meanwhile(draft, "sla", {"rto": "PT1H"}, by=ben)
     second = ask_yaml(browser, mine | {"base": first["base"], "text": mine["text"].replace("Mine", "Yours")})
-    assert (second["state"], second["said"]) == ("saved", wording("ben-osei-changed-it-too"))
+    assert (second["state"], second["said"]) == ("saved", "Ben Osei also changed the draft. All changes are merged.")
     assert "rto: PT1H" in second["merged"]
     assert saved(integration)["sla"] == {"rto": "PT1H"}
     third = ask_yaml(browser, mine | {"base": second["base"], "text": "sla: {rto: soon}"})
-    assert (third["state"], third["said"]) == ("problems", wording("problem-to-fix-first", 1))
+    assert (third["state"], third["said"]) == ("problems", "1 problem to fix first.")
     save_meanwhile(draft, "sla", {"rto": "PT3H"}, by=ben)
     fourth = ask_yaml(browser, mine | {"base": second["base"], "text": second["merged"].replace("PT1H", "PT2H")})
-    assert (fourth["state"], fourth["said"]) == ("clash", wording("ben-osei-changed-the-same"))
+    assert (fourth["state"], fourth["said"]) == ("clash", "Ben Osei changed the same fields.")

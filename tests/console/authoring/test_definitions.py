@@ -12,7 +12,6 @@ from registry.models import Integration, Person, Revision
 from registry.services.authoring import revisions
 from tests.console import browsing
 from tests.registry.definitions import test_graphql, test_proto
-from tests.wording import wording
 
 DOCUMENT = "/integrations/orders-to-payments/"
 CONTRACTS = "/integrations/orders-to-payments/edit/contracts/"
@@ -64,7 +63,7 @@ def read(client: Client) -> str:
 def test_a_proto_source_is_shown_as_methods_and_types(browser: Client, write: Any) -> None:
     write({"protocol": "grpc", "definition": {"proto": PROTO}})
     told = read(browser)
-    assert wording("service-stock-keeps-the-shelves") in told
+    assert "Service Stock Keeps the shelves. Method Takes Returns How" in told
     assert "Reserve Ten minutes. ReserveRequest Reservation One answer" in told
     assert "Watch stream ReserveRequest stream Reservation Both stream" in told
     assert "1 lines map<string, Line >" in told.replace("Line>", "Line >")
@@ -77,7 +76,7 @@ def test_a_proto_source_is_shown_as_methods_and_types(browser: Client, write: An
 
 def test_a_proto_source_that_cannot_be_read_is_shown_as_it_is(browser: Client, write: Any) -> None:
     write({"protocol": "grpc", "definition": {"proto": "message {"}})
-    assert wording("this-source-has-errors-the") in read(browser)
+    assert "This source has errors. The findings show where. Source message {" in read(browser)
 
 
 def test_graphql_is_shown_as_operations_and_types(browser: Client, write: Any) -> None:
@@ -96,7 +95,7 @@ def test_frames_are_grouped_by_who_sends_them(browser: Client, write: Any) -> No
     ]
     write({"protocol": "websocket", "consumer": "web-shop", "definition": {"frames": frames}})
     told = read(browser)
-    assert re.search(wording("sent-by-the-consumer-web-shop"), told)
+    assert re.search("Sent by the consumer, web-shop watch .*Sent by the provider moved .*Sender not stated odd", told)
     assert "id required integer At least 3 Example" in told
     assert 'id="contract-1-frame-1"' in browser.get(DOCUMENT).content.decode()
 
@@ -106,8 +105,8 @@ def test_an_exchange_says_what_its_pattern_lets_through(browser: Client, write: 
                   "message_headers": [{"name": "x-region", "value": "eu", "required": True}]}  # fmt: skip
     write({"protocol": "amqp", "definition": definition})
     told = read(browser)
-    assert wording("order-matches-keys-of-the") in told
-    assert wording("message-header-value-required") in told
+    assert "order.* matches keys of the form order.<one word> Matches: order.a" in told
+    assert "Message header Value Required x-region eu Yes" in told
 
 
 def test_files_say_their_names_and_when_they_come_next(browser: Client, write: Any) -> None:
@@ -175,7 +174,7 @@ def test_a_flaw_is_told_beside_the_field_with_a_link_to_its_place(browser: Clien
     form = browsing.form(browser.get(CONTRACTS), "sheet")
     typed = form | {"contracts.0.definition.proto": PROTO.replace("uint32 count", "Uint count")}
     page = browser.post(CONTRACTS, typed | {"check": "1"})
-    said = wording("error-line-column-uint-is-not", 9, 70)
+    said = "Error: Line 9, column 70 : “Uint” is not declared. Declare it, or correct the name. proto-invalid"
     assert said in notes(page)
     assert '<a href="#f-contracts-0-definition-proto" data-at="9:70">Line 9, column 70</a>' in page.content.decode()
 
@@ -183,15 +182,15 @@ def test_a_flaw_is_told_beside_the_field_with_a_link_to_its_place(browser: Clien
 def test_an_example_is_held_to_its_schema_as_either_is_left(browser: Client, write: Any) -> None:
     write({"protocol": "rest", "operations": [{"name": "a", "request_schema": SCHEMA, "request_example": '{"id": 3}'}]})
     page = browser.get(CONTRACTS)
-    assert wording("fits-its-schema") in notes(page)
+    assert "Valid against its schema." in notes(page)
     form = browsing.form(page, "sheet")
     for typed in ({"contracts.0.operations.0.request_example": '{"id": 2}'},
                   {"contracts.0.operations.0.request_schema": SCHEMA.replace("3", "4")}):  # fmt: skip
         told = notes(browser.post(CONTRACTS, form | typed | {"check": "1"}))
-        assert any("$.id: " in each and wording("is-less-than-the-minimum-of") in each for each in told), told
-        assert wording("fits-its-schema") not in told
+        assert any("$.id: " in each and "is less than the minimum of" in each for each in told), told
+        assert "Valid against its schema." not in told
     told = notes(browser.post(CONTRACTS, form | {"check": "1"}))
-    assert wording("fits-its-schema") in told
+    assert "Valid against its schema." in told
 
 
 def test_an_example_is_made_from_the_schema_with_and_without_javascript(browser: Client, write: Any) -> None:
@@ -203,7 +202,7 @@ def test_an_example_is_made_from_the_schema_with_and_without_javascript(browser:
     assert (made["type"], made["data"]) == ("com.example.a.b", {"id": 3})
     part = browser.post(EVENTS, act, headers={"HX-Request": "true"}).content.decode()
     assert part.lstrip().startswith('<div class="field is-code')
-    assert wording("fits-its-schema") in part
+    assert "Valid against its schema." in part
     assert "example:events.0.example" not in part
     assert 'id="rail"' in part
 
@@ -211,8 +210,12 @@ def test_an_example_is_made_from_the_schema_with_and_without_javascript(browser:
 @pytest.mark.parametrize(
     ("typed", "act", "notice"),
     [
-        ({"events.0.example": "mine"}, "example:events.0.example", wording("there-is-an-example-already")),
-        ({"events.0.data_schema": "{"}, "example:events.0.example", wording("before-there-is-a-schema")),
+        ({"events.0.example": "mine"}, "example:events.0.example", "The field already has an example"),
+        (
+            {"events.0.data_schema": "{"},
+            "example:events.0.example",
+            "An example can only be generated from a valid schema",
+        ),
         ({}, "example:events.7.example", "no longer exists"),
         ({}, "example:events.0.name", "no longer exists"),
         ({}, "example:events.0", "no longer exists"),

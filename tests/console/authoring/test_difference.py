@@ -12,7 +12,6 @@ from registry.services.authoring import integrations, revisions
 from registry.services.review import reviews, submitting
 from tests import landscape
 from tests.console.browsing import text
-from tests.wording import wording
 
 BASE = "/integrations/orders-to-payments"
 DIFF = f"{BASE}/diff/"
@@ -44,16 +43,16 @@ def test_a_draft_is_compared_with_what_it_was_begun_from(drafted: Revision, by_a
     page = by_ann.get(DIFF)
     assert rows(page) == rows(by_ann.get(f"{DIFF}?from=in-force&to=draft"))
     assert rows(page) == [
-        wording("changed-purpose-take-the-customer"),
+        "~ Changed: Purpose Take the customer&#x27;s money once twice when an order is placed.",
         "→ Renamed: payments breaking payments-api → payments",
         "~ Changed: Max retries 2 → 5 × 2.5",
     ]
-    assert wording("worst-case-time-per-call-s", "6.6", 10, 52) in text(page)
+    assert "worst-case time per call 6.6 s → 10 s +52 % worse" in text(page)
 
 
 def test_the_fields_beside_a_changed_one_can_be_unfolded(drafted: Revision, by_ann: Client) -> None:
     page = text(by_ann.get(DIFF))
-    assert wording("show-unchanged-fields-retry-on", 8, 500, 429) in page
+    assert "Show 8 unchanged fields Retry on statuses 500, 429 Retry on network errors yes Strategy Exponential" in page
 
 
 def test_old_and_new_stand_side_by_side_from_then_on(drafted: Revision, by_ann: Client) -> None:
@@ -90,7 +89,7 @@ def test_two_rounds_of_one_revision_are_compared(review: Review, ann: Person, by
     draft = Revision.objects.get(pk=review.revision_id)
     draft = revisions.save_section(draft, "sla", {"rto": "PT1H"}, by=ann, if_match=draft.etag)
     page = by_ann.get(f"{DIFF}?from=0.1&to=0.2")
-    assert rows(page) == [wording("added-rto-acceptable-downtime", 1)]
+    assert rows(page) == ["+ Added: RTO (acceptable downtime) 1 hour"]
     assert text(page).split("Exports ")[1].startswith("0.1 Withdrawn → 0.2 Draft")
     submitting.submit(draft, by=ann, if_match=draft.etag, change_note="With an RTO")
     assert rows(by_ann.get(f"{DIFF}?from=0.1&to=0.2")) == rows(page)
@@ -108,7 +107,7 @@ def test_what_says_the_same_in_another_layout_is_no_change(approved: Integration
     revisions.save(draft, document, by=ann, if_match=draft.etag)
     page = text(by_ann.get("/integrations/other/diff/?from=0.1&to=0.2"))
     assert "0 changes" in page
-    assert wording("request-example-laid-out") in page
+    assert "Request example Only the formatting changed." in page
 
 
 def test_versions_that_say_the_same_say_so(approved: Integration, by_ann: Client) -> None:
@@ -123,7 +122,7 @@ def test_a_large_difference_is_shown_a_page_at_a_time(approved: Integration, ann
     revisions.save(draft, document, by=ann, if_match=draft.etag)
     first = by_ann.get(DIFF)
     assert len(rows(first)) == 100
-    assert wording("continued-on-the-next-page", 100, 60) in text(first)
+    assert "Continued on the next page: Saga 100, Testing 60." in text(first)
     assert "Page 1 of 3" in text(first)
     assert [len(rows(by_ann.get(f"{DIFF}?page={page}"))) for page in (2, 3, 4)] == [100, 60, 60]
     assert len(rows(by_ann.get(f"{DIFF}?section=testing"))) == 60

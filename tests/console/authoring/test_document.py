@@ -7,7 +7,6 @@ from django.urls import reverse
 
 from registry.models import Integration, Person, Release, Revision
 from registry.services.catalogue import entries as catalogs
-from tests.wording import wording
 
 HEADINGS = """
 Document history
@@ -65,7 +64,7 @@ def test_headings_stand_in_the_order_and_numbering_of_the_template(
 def test_an_approved_document_names_the_five_who_signed(client: Client, ann: Person, approved: Integration) -> None:
     page = page_of(client, ann)
     approval = page[page.index('id="approval"') :]
-    assert re.findall(r'<th scope="row">([^<]+)</th>\s*<td>([^<]+)</td>', approval) == [
+    assert re.findall(r'<th scope="row">([^<]+)</th>\s*<td>\s*([^<]+?)\s*</td>', approval) == [
         ("Author", "Ann Archer"),
         ("Consumer team lead", "Cora Cole"),
         ("Provider team lead", "Paul Pratt"),
@@ -99,7 +98,7 @@ def test_who_may_not_write_starts_no_draft(client: Client, mallory: Person, appr
     client.force_login(mallory)
     answer = client.post(reverse("draft-new", args=["orders-to-payments"]))
     assert answer.status_code == 403
-    assert wording("you-may-not-do-this") in answer.content.decode()
+    assert "You don't have permission" in answer.content.decode()
 
 
 def test_a_second_draft_is_refused_with_a_page_that_says_why(client: Client, ann: Person, draft: Revision) -> None:

@@ -17,7 +17,7 @@ from registry.services.authoring import revisions
 from registry.services.review import submitting
 from tests import landscape
 from tests.console import browsing
-from tests.wording import wording
+from tests.console.browsing import markup
 
 PARTIES = "/integrations/orders-to-payments/edit/parties/"
 OVERVIEW = "/integrations/orders-to-payments/edit/overview/"
@@ -117,20 +117,24 @@ def test_a_pointer_to_nothing_does_no_harm(browser: Client, at: str) -> None:
 @pytest.mark.parametrize(
     ("name", "typed", "note"),
     [
-        ("protocol", "pigeon", wording("protocol-is-not-one-of-the")),
-        ("name", "!?", wording("name-is-not-a-plain-name")),
-        ("idempotent", "maybe", wording("idempotent-is-neither-yes-nor")),
-        ("expected_requests_per_minute", "many", wording("expected-requests-per-minute")),
+        ("protocol", "pigeon", "Protocol is not one of the choices."),
+        ("name", "!?", "Name is not a valid name. Use lower-case letters, digits, dots and hyphens"),
+        ("idempotent", "maybe", "Idempotent is neither yes nor no."),
+        ("expected_requests_per_minute", "many", "Expected requests per minute is not a whole number."),
         ("policy.retry.retry_on_statuses", "500, 9", "“9” is less than 100. Write 100 or more."),
-        ("policy.retry.multiplier", "1e5", wording("multiplier-is-not-a-number")),
+        ("policy.retry.multiplier", "1e5", "Multiplier is not a number."),
         ("authentication.rotation_period", "quarterly", "7 days, or PT15M"),
         (
             "authentication.scopes",
             "a\nb\x07",
-            wording("holds-a-character-that-cannot-2"),
+            "contains a character that cannot be displayed (U+0007). Remove that character.",
         ),
-        ("operations.0.request_schema", "\x00", wording("request-schema-holds-a")),
-        ("base_urls.0.url", "ftp://x", wording("url-is-not-a-url")),
+        (
+            "operations.0.request_schema",
+            "\x00",
+            "Request schema contains a character that cannot be displayed (U+0000).",
+        ),
+        ("base_urls.0.url", "ftp://x", "URL is not a URL. Start with https://"),
     ],
 )
 def test_a_value_that_cannot_be_kept_stands_there_again_with_the_mend(
@@ -223,7 +227,7 @@ def test_an_act_keeps_everything_typed(browser: Client) -> None:
 
 def test_an_act_with_htmx_answers_the_list_alone_and_says_where_the_focus_goes(browser: Client) -> None:
     typed = form(browser.get(CONTRACTS)) | {"act": "add:contracts.0.errors"}
-    part = browser.post(CONTRACTS, typed, headers=HTMX).content.decode()
+    part = markup(browser.post(CONTRACTS, typed, headers=HTMX))
     assert re.findall(r'<div role="group" class="list" id="([^"]*)"', part) == ["f-contracts-0-errors"]
     assert re.findall(r'id="([^"]*)"[^>]* autofocus', part) == ["f-contracts-0-errors-5-status"]
     assert 'id="rail"' in part
@@ -232,7 +236,7 @@ def test_an_act_with_htmx_answers_the_list_alone_and_says_where_the_focus_goes(b
 
 def test_blocks_stay_open_as_they_were_left(browser: Client) -> None:
     typed = form(browser.get(CONTRACTS)) | {"contracts.0.~open": "0", "contracts.0.operations.0.~open": "1"}
-    page = browser.post(CONTRACTS, typed | {"check": "1"}).content.decode()
+    page = markup(browser.post(CONTRACTS, typed | {"check": "1"}))
     assert re.findall(r'<details class="fold-item" id="([^"]*)"( open)?>', page) == [
         ("f-contracts-0", ""),
         ("f-contracts-0-operations-0", " open"),
@@ -320,7 +324,7 @@ def test_a_choice_is_asked_again_when_somebody_saves_while_it_is_made(
     browser: Client, integration: Integration, draft: Revision, ben: Person
 ) -> None:
     mine = form(browser.get(OVERVIEW)) | {"overview.purpose": "Mine."}
-    for words in ("Theirs.", wording("theirs-again")):
+    for words in ("Theirs.", "Theirs again."):
         save_meanwhile(draft, "overview", draft.document["overview"] | {"purpose": words}, by=ben)
         page = browser.post(OVERVIEW, mine)
         assert page.status_code == 409
@@ -351,10 +355,10 @@ def test_the_yaml_of_a_record_saves_as_the_same_record(browser: Client, draft: R
 @pytest.mark.parametrize(
     ("text", "problem"),
     [
-        ("", wording("is-not-a-design-record")),
-        ("- a\n- b", wording("is-not-a-design-record")),
-        ("overview:\n  tpye: x", wording("did-you-mean-type")),
-        ("sla:\n  latency_p99_ms: soon", wording("is-not-a-whole-number")),
+        ("", "is not a design record"),
+        ("- a\n- b", "is not a design record"),
+        ("overview:\n  tpye: x", "Did you mean type?"),
+        ("sla:\n  latency_p99_ms: soon", "is not a whole number"),
         ("a: [1", "Line 1"),
         ("&a [*a]", "problem"),
         ("overview: {purpose: '\x07'}", "problem"),
@@ -405,7 +409,7 @@ def test_a_new_integration_begins_blank_or_as_a_copy(browser: Client, integratio
 def test_the_one_to_copy_is_typed_where_a_menu_would_be_too_long(
     browser: Client, integration: Integration, ann: Person
 ) -> None:
-    assert '<option value="orders-to-payments">' in browser.get("/integrations/new/").content.decode()
+    assert '<option value="orders-to-payments">' in markup(browser.get("/integrations/new/"))
     landscape.bulk_integrations(200, by=ann, slug=seq("number-"), criticality="low", state="proposed")
     page = browser.get("/integrations/new/?copy=orders-to-payments").content.decode()
     assert '<option value="orders-to-payments"' not in page
@@ -416,11 +420,11 @@ def test_the_one_to_copy_is_typed_where_a_menu_would_be_too_long(
     ("typed", "problem"),
     [
         ({"name": "", "slug": ""}, "Name is missing"),
-        ({"name": "X", "slug": "Not Plain"}, wording("the-address-is-not-a-plain")),
-        ({"name": "X", "slug": "new"}, wording("the-address-is-a-word-the")),
+        ({"name": "X", "slug": "Not Plain"}, "The address is not a valid name"),
+        ({"name": "X", "slug": "new"}, "The address is reserved"),
         ({"name": "X", "slug": "orders-to-payments"}, "is taken"),
-        ({"name": "X", "slug": "x", "copy": "gone\x00"}, wording("is-not-there-any-more")),
-        ({"name": "X\x00", "slug": "x"}, wording("holds-a-character-that-cannot")),
+        ({"name": "X", "slug": "x", "copy": "gone\x00"}, "no longer exists"),
+        ({"name": "X\x00", "slug": "x"}, "contains a character that cannot be displayed"),
         ({}, "Name is missing"),
     ],
 )

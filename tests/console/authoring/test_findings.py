@@ -2,7 +2,6 @@
 
 import json
 from collections.abc import Callable
-from typing import Any
 
 import pytest
 from django.test import Client
@@ -14,8 +13,7 @@ from registry.rules import ACROSS, RULES
 from registry.services.authoring import integrations, lifecycle, surveys
 from registry.services.review import submitting
 from tests import landscape
-from tests.console.browsing import text
-from tests.wording import wording
+from tests.console.browsing import markup, text
 
 FINDINGS = "/findings/"
 
@@ -38,10 +36,6 @@ def pair(integration: Integration, ann: Person) -> Integration:
     return integrations.create(name="Shop to orders", slug="shop-to-orders", document=told, by=ann)
 
 
-def links(answer: Any) -> str:
-    return str(answer.content.decode())
-
-
 def test_a_finding_names_and_links_both_sides(by_ann: Client, pair: Integration) -> None:
     surveys.take()
     page = by_ann.get(FINDINGS)
@@ -50,24 +44,24 @@ def test_a_finding_names_and_links_both_sides(by_ann: Client, pair: Integration)
     )
     assert (
         'href="/integrations/orders-to-payments/?revision=0.1#contracts">draft 0.1 of orders-to-payments</a>'
-        in links(page)
+        in markup(page)
     )
-    assert 'href="/integrations/shop-to-orders/?revision=0.1#contracts">draft 0.1 of shop-to-orders</a>' in links(page)
-    assert 'href="/rules/chain-retries/"' in links(page)
+    assert 'href="/integrations/shop-to-orders/?revision=0.1#contracts">draft 0.1 of shop-to-orders</a>' in markup(page)
+    assert 'href="/rules/chain-retries/"' in markup(page)
 
 
 def test_findings_are_narrowed_by_rule_and_severity(by_ann: Client, pair: Integration) -> None:
     surveys.take()
     assert "15 calls reach" in text(by_ann.get(FINDINGS, {"rule": "chain-retries", "severity": "warning"}))
     none = by_ann.get(FINDINGS, {"rule": "chain-circle"})
-    assert wording("nothing-of-that-kind") in text(none)
+    assert "No matching findings" in text(none)
     assert "Show all" in text(none)
 
 
 def test_before_and_after_the_first_look_the_page_says_what_it_waits_for(
     by_ann: Client, integration: Integration
 ) -> None:
-    assert wording("not-looked-at-yet") in text(by_ann.get(FINDINGS))
+    assert "Not checked yet" in text(by_ann.get(FINDINGS))
     surveys.take()
     assert "No findings" in text(by_ann.get(FINDINGS))
 
@@ -90,7 +84,7 @@ def test_a_finding_across_integrations_stands_in_document_editor_submission_and_
     for path in (f"{base}/", f"{base}/edit/contracts/", f"{base}/submit/"):
         page = by_ann.get(path)
         assert "= 15 calls reach payment-service" in text(page), path
-        assert link in links(page), path
+        assert link in markup(page), path
     draft = Integration.objects.select_related("current").get(slug="orders-to-payments").current
     assert draft is not None
     key = "chain-retries contracts[payments-api].policy.retry.max_retries"
@@ -101,7 +95,7 @@ def test_a_finding_across_integrations_stands_in_document_editor_submission_and_
     frozen = by_ann.get(f"{base}/review/")
     assert "= 15 calls reach payment-service" in text(frozen)
     assert "Agreed with the shop." in text(frozen)
-    assert link in links(frozen)
+    assert link in markup(frozen)
 
 
 def test_a_review_from_before_there_were_others_is_shown(
@@ -130,11 +124,11 @@ def test_a_rules_page_says_where_it_was_found(by_ann: Client, pair: Integration)
     surveys.take()
     page = by_ann.get(reverse("rule", args=["chain-retries"]))
     assert "Orders to payments" in text(page)
-    assert 'href="/findings/?rule=chain-retries"' in links(page)
+    assert 'href="/findings/?rule=chain-retries"' in markup(page)
     assert "contracts[].policy.environments[].retry" in text(page)
     assert "Nowhere" in text(by_ann.get(reverse("rule", args=["retry-success"])))
     found = by_ann.get(reverse("rule", args=["system-unknown"]))
-    assert 'href="/integrations/shop-to-orders/">Shop to orders</a>' in links(found)
+    assert 'href="/integrations/shop-to-orders/">Shop to orders</a>' in markup(found)
 
 
 def test_rules_are_searched_by_words_and_severity(by_ann: Client) -> None:

@@ -13,7 +13,6 @@ from registry.services.review import reviews, submitting
 from tests import landscape
 from tests.console.browsing import form, text
 from tests.states import shared_fixture
-from tests.wording import wording
 
 BASE = "/integrations/orders-to-payments"
 HISTORY, RESTORE = f"{BASE}/history/", f"{BASE}/restore/"
@@ -45,7 +44,7 @@ def second(just_now: None, approved: Integration, ann: Person, sign: Signs) -> I
 def test_a_revision_tells_its_state_size_rounds_and_where_it_is_served(second: Integration, by_ann: Client) -> None:
     page = text(by_ann.get(HISTORY))
     newest = page[page.index("1.2 Approved in force") :]
-    assert newest.startswith(wording("approved-in-force-compare-with", "1.2", "1.0", 1))
+    assert newest.startswith("1.2 Approved in force Compare with 1.0 Approved just now by Ann Archer 1 change")
     assert "A longer RTO Local release 2, served now, since just now Staging release 2" in newest
     assert "Round 1 1.1 Withdrawn Ann Archer, just now Restore… Too short Ann Archer author, void" in newest
     assert "Round 2 Approved Zoe Zimmer, just now Ann Archer author Cora Cole consumer team lead" in newest
@@ -58,7 +57,7 @@ def test_a_release_taken_up_again_is_told(second: Integration, by_ann: Client, z
     environment = second.releases.first().environment  # type: ignore[union-attr]
     releases.publish(first, environment, by=zoe)
     page = text(by_ann.get(HISTORY))
-    assert wording("release-in-all-served-now", 3, 2, name=environment.name) in page[page.index("1.0 Superseded") :]
+    assert f"{environment.name} release 3, 2 in all, served now" in page[page.index("1.0 Superseded") :]
 
 
 def test_a_breaking_change_is_marked(approved: Integration, ann: Person, by_ann: Client) -> None:
@@ -94,8 +93,8 @@ def test_the_history_costs_the_same_however_long_it_is(
 
 def test_what_restoring_would_do_is_shown_before_it_is_done(second: Integration, by_ann: Client) -> None:
     page = by_ann.get(f"{RESTORE}?from=1.0")
-    assert wording("a-new-draft-is-created-from", "1.2") in text(page)
-    assert wording("removed-rto-acceptable-downtime", 4) in text(page)
+    assert "A new draft is created from 1.2, which is in force" in text(page)
+    assert "− Removed: RTO (acceptable downtime) 4 hours" in text(page)
     assert Revision.objects.filter(integration=second).count() == 2
 
 
@@ -111,12 +110,12 @@ def test_nobodys_edit_is_lost_to_a_restore(second: Integration, ann: Person, by_
     draft = revisions.start_draft(second, by=ann)
     draft = revisions.save_section(draft, "overview", {"purpose": "Other."}, by=ann, if_match=draft.etag)
     page = by_ann.get(f"{RESTORE}?from=1.0")
-    assert wording("the-draft-is-open", "1.3") in text(page)
+    assert "The draft 1.3 is open." in text(page)
     seen = {"etag": form(page)["etag"], "section": ["overview", "sla"]}
     draft = revisions.save_section(draft, "overview", {"purpose": "Written meanwhile."}, by=ann, if_match=draft.etag)
     refused = by_ann.post(f"{RESTORE}?from=1.0", seen)
     assert refused.status_code == 409
-    assert wording("the-draft-was-saved-again") in text(refused)
+    assert "The draft was saved again since you opened this page" in text(refused)
     assert "Written meanwhile" in text(refused)
     assert Revision.objects.get(pk=draft.pk).document["overview"] == {"purpose": "Written meanwhile."}
     done = by_ann.post(f"{RESTORE}?from=1.0", form(refused) | {"section": ["sla"]})
@@ -126,16 +125,16 @@ def test_nobodys_edit_is_lost_to_a_restore(second: Integration, ann: Person, by_
 
 def test_a_restore_of_nothing_is_asked_again(second: Integration, by_ann: Client) -> None:
     refused = by_ann.post(f"{RESTORE}?from=1.0", {})
-    assert (refused.status_code, wording("choose-at-least-one-section") in text(refused)) == (422, True)
+    assert (refused.status_code, "Choose at least one section." in text(refused)) == (422, True)
     odd = by_ann.post(f"{RESTORE}?from=1.0", {"section": ["\x00", "sla"]})
-    assert (odd.status_code, wording("is-not-a-section") in text(odd)) == (422, True)
+    assert (odd.status_code, "is not a section" in text(odd)) == (422, True)
     assert "Nothing to restore" in text(by_ann.get(f"{RESTORE}?from=1.2"))
 
 
 def test_a_text_in_review_is_not_written_over(review: Review, by_ann: Client) -> None:
     for answer in (by_ann.get(f"{RESTORE}?from=0.1"), by_ann.post(f"{RESTORE}?from=0.1", {"section": ["sla"]})):
         assert answer.status_code == 409
-        assert wording("version-is-in-review", "0.1") in text(answer)
+        assert "Version 0.1 is in review" in text(answer)
     assert "Restore…" not in text(by_ann.get(HISTORY))
 
 
@@ -152,7 +151,7 @@ def test_who_may_not_write_is_offered_no_restore(second: Integration, client: Cl
 
 def test_the_document_of_an_old_revision_says_that_it_is_not_in_force(second: Integration, by_ann: Client) -> None:
     page = by_ann.get(f"{BASE}/?revision=1.0")
-    assert wording("is-not-in-force-it-was", "1.0", "1.2") in text(page)
+    assert "1.0 is not in force. It was superseded by a later version; 1.2 is what services use." in text(page)
     assert f'href="{BASE}/diff/?from=1.0&amp;to=1.2"' in page.content.decode()
     assert f'href="{BASE}/restore/?from=1.0"' in page.content.decode()
     assert "not in force" not in text(by_ann.get(f"{BASE}/"))
@@ -160,5 +159,5 @@ def test_the_document_of_an_old_revision_says_that_it_is_not_in_force(second: In
 
 def test_a_draft_says_what_is_in_force_meanwhile(second: Integration, ann: Person, by_ann: Client) -> None:
     revisions.start_draft(second, by=ann)
-    assert wording("is-not-in-force-it-is", "1.3", "1.2") in text(by_ann.get(f"{BASE}/"))
-    assert wording("is-in-force-is-a-draft", "1.2", "1.3") in text(by_ann.get(f"{BASE}/?revision=1.2"))
+    assert "1.3 is not in force. It is a draft; 1.2 is what services use." in text(by_ann.get(f"{BASE}/"))
+    assert "1.2 is in force. 1.3 is a draft: what it would change" in text(by_ann.get(f"{BASE}/?revision=1.2"))

@@ -2,7 +2,6 @@
 
 import gzip
 import json
-import time
 import uuid
 from typing import Any
 
@@ -19,8 +18,7 @@ from registry.services.review import submitting
 from tests import landscape
 from tests.api.authoring.test_imports import BODIES
 from tests.console.browsing import form, text
-from tests.registry.importers.corpus import own, real
-from tests.wording import wording
+from tests.registry.importers.corpus import LARGE_API, if_public, own, sample
 
 NEW = "/integrations/new/"
 BRING = "/integrations/orders-to-payments/import/"
@@ -80,7 +78,7 @@ def test_a_file_is_seen_by_nobody_but_whoever_brought_it(browser: Client, name: 
     browser.force_login(ben)
     answer = browser.get(url)
     assert answer.status_code == 404
-    assert wording("this-file-is-not-kept-any") in text(answer)
+    assert "This import has expired" in text(answer)
     browser.force_login(mallory)
     assert browser.get(url).status_code == 403
 
@@ -102,7 +100,7 @@ def test_a_file_that_is_gone_can_be_brought_again(browser: Client, integration: 
     ):
         answer = browser.get(url)
         assert answer.status_code == 404
-        assert wording("bring-it-in-again") in text(answer)
+        assert "Import again" in text(answer)
 
 
 # --- what cannot be read ----------------------------------------------------------------------------------------------
@@ -111,7 +109,10 @@ def test_a_file_that_is_gone_can_be_brought_again(browser: Client, integration: 
 def test_a_broken_file_comes_back_as_text_with_its_line_shown(browser: Client) -> None:
     page = brought(browser, "openapi: 3.1.0\npaths:\n  /a: *x\ninfo: {}\n", "shop.yaml")
     assert page.status_code == 422
-    assert wording("shop-yaml-line-column-x-refers", 3, 7) in text(page)
+    assert (
+        "shop.yaml line 3, column 7: *x refers to an anchor (&) that is not defined before it. Write the value out."
+        in text(page)
+    )
     assert "<mark>  /a: *x</mark>" in page.content.decode()
     assert form(page)["text"].startswith("openapi: 3.1.0")
     fixed = browser.post(
@@ -125,13 +126,13 @@ def test_a_broken_file_comes_back_as_text_with_its_line_shown(browser: Client) -
 @pytest.mark.parametrize(
     ("content", "said"),
     [
-        (b"", wording("api-yaml-is-empty-choose-a")),
+        (b"", "api.yaml is empty. Choose a file with content, or paste its text."),
         (gzip.compress(b"openapi: 3.1.0" * 100, mtime=0), "api.yaml is a gzip archive, not text. Unpack it"),
-        (b"a" * (MAX_FILE_SIZE + 1), wording("api-yaml-is-larger-than-bytes", "25,000,000")),
+        (b"a" * (MAX_FILE_SIZE + 1), "api.yaml is larger than 25,000,000 bytes. Leave out what is not needed."),
         (b"a" * 30_000_000, "api.yaml is larger than 25,000,000 bytes."),
         (
             b"Dear all,\nplease find attached",
-            wording("api-yaml-line-column-is-not", 1, 1),
+            "api.yaml line 1, column 1: is not a supported format. Choose one of:",
         ),
     ],
 )
@@ -144,6 +145,7 @@ def test_what_is_wrong_with_a_file_is_said_and_nothing_is_kept(browser: Client, 
 
 @pytest.mark.parametrize("name", BODIES)
 @pytest.mark.parametrize("way", ["file", "text"])
+@pytest.mark.large_input
 def test_hostile_files_break_no_page(browser: Client, name: str, way: str) -> None:
     content = BODIES[name]
     data: dict[str, Any] = {"bring": "1", "format": ""}
@@ -151,14 +153,10 @@ def test_hostile_files_break_no_page(browser: Client, name: str, way: str) -> No
         data["file"] = SimpleUploadedFile("a.yaml", content)
     else:
         data["text"] = content.decode("utf-8", "replace")
-    begun = time.process_time()
     page = browser.post(NEW, data)
-    assert time.process_time() - begun < 3
     assert page.status_code in (302, 400, 413, 422)
     if page.status_code == 302:
-        begun = time.process_time()
         assert browser.get(page["Location"]).status_code == 200
-        assert time.process_time() - begun < 3
 
 
 def test_a_wrong_ending_or_a_wrong_choice_can_be_corrected(browser: Client) -> None:
@@ -167,7 +165,7 @@ def test_a_wrong_ending_or_a_wrong_choice_can_be_corrected(browser: Client) -> N
     wrong = again(browser, page, format="proto")
     assert wrong.status_code == 422
     assert "shop.yaml: line 1, column 1:" in text(wrong)
-    assert wording("does-not-start-a-declaration") in text(wrong)
+    assert "does not start a declaration." in text(wrong)
     assert again(browser, wrong, format="graphql").status_code == 200
 
 
@@ -184,8 +182,8 @@ def test_the_preview_shows_what_was_understood_and_what_was_not_by_line(browser:
         "monitoring": (("Tracing",), 0),
     }
     left = {each.text: each.lines for each in page.context["left"]}
-    assert left[wording("trace-is-not-a-method-of")] == ((42, "trace: {responses: {}}", ""),)
-    assert wording("default-covers-every-other") in text(page)
+    assert left["TRACE is not a method of a contract."] == ((42, "trace: {responses: {}}", ""),)
+    assert "“default” covers every other failure: 5xx, with the usual action." in text(page)
     assert not Integration.objects.exists()
 
 
@@ -223,7 +221,7 @@ def test_one_lands_at_the_first_field_that_is_missing(browser: Client) -> None:
     made = again(browser, page, name="Shop to stock", create="1", usual="1")
     assert made["Location"].startswith("/integrations/shop-to-stock/edit/overview/?at=overview.")
     landed = browser.get(made["Location"])
-    assert wording("things-are-still-to-be-said") in text(landed)
+    assert "errors before you submit it for review." in text(landed)
 
 
 def test_without_the_usual_settings_only_what_the_file_says_is_taken(browser: Client) -> None:
@@ -247,8 +245,8 @@ def test_a_name_that_is_taken_keeps_every_answer(browser: Client, integration: I
 def test_a_name_as_people_say_it_becomes_a_systems_short_name(browser: Client) -> None:
     page = again(browser, brought(browser, own("orders.openapi.yaml")), own="Gift Cards", other="Payment Service")
     assert (form(page)["own"], form(page)["other"]) == ("gift-cards", "payment-service")
-    assert wording("payment-service-is-not-in-the") not in text(page)
-    assert wording("gift-cards-is-not-in-the") in text(page)
+    assert "payment-service is not in the catalog" not in text(page)
+    assert "gift-cards is not in the catalog" in text(page)
 
 
 def test_a_system_of_the_catalog_is_recognised_by_a_name_that_is_near(browser: Client) -> None:
@@ -269,9 +267,10 @@ def test_looking_again_in_the_background_never_creates(browser: Client) -> None:
     assert not Integration.objects.exists()
 
 
-def test_of_a_large_api_one_takes_what_is_used(browser: Client) -> None:
-    page = brought(browser, real("openapi3-flagsmith-800kB.yaml"))
-    assert wording("in-the-file-at-most-per", 604, 200) in text(page) or "operations: " in text(page)
+@pytest.mark.parametrize("name", [LARGE_API, *if_public("openapi3-flagsmith-800kB.yaml")])
+def test_of_a_large_api_one_takes_what_is_used(browser: Client, name: str) -> None:
+    page = brought(browser, sample(name))
+    assert "604 in the file, at most 200 per contract" in text(page) or "operations: " in text(page)
     chosen = again(browser, page, only=["Audit", "Analytics"])
     [contract] = chosen.context["shown"].record.contracts
     assert len(contract.operations) == 9
@@ -348,7 +347,7 @@ def test_a_draft_that_somebody_saved_meanwhile_is_looked_at_again(
     revisions.save_section(draft, "overview", {"purpose": "Changed"}, by=ann, if_match=draft.etag)
     refused = again(browser, page, create="1")
     assert refused.status_code == 409
-    assert wording("somebody-saved-this-draft") in text(refused)
+    assert "Someone saved this draft in the meantime." in text(refused)
     assert "refund" not in json.dumps(newest("orders-to-payments").document)
     assert again(browser, refused, create="1").status_code == 302
     assert newest("orders-to-payments").document["overview"]["purpose"] == "Changed"
@@ -358,7 +357,7 @@ def test_what_the_draft_says_already_changes_nothing(browser: Client, integratio
     page = brought(browser, json.dumps(landscape.document()), "record.json", BRING)
     assert page.context["comparison"].changes == ()
     answer = browser.post(page.request["PATH_INFO"], form(page) | {"create": "1"}, follow=True)
-    assert wording("the-draft-says-all-of-record") in text(answer)
+    assert "The draft already contains everything from record.json. Nothing changed." in text(answer)
     assert not Event.objects.filter(kind__startswith="revision.").exists()
 
 
@@ -387,9 +386,9 @@ def test_a_template_begins_a_draft(browser: Client, name: str) -> None:
 def test_a_copy_wants_to_know_of_what(browser: Client, integration: Integration) -> None:
     refused = browser.post(NEW, {"name": "Again", "start": "copy", "copy": ""})
     assert refused.status_code == 422
-    assert wording("the-integration-to-copy-and") in text(refused)
+    assert "The integration to copy doesn't match the selected option. Choose the one to copy." in text(refused)
     both = browser.post(NEW, {"name": "Again", "start": "events", "copy": "orders-to-payments"})
-    assert wording("tick-a-copy-or-set-the") in text(both)
+    assert "Select “A copy”, or clear the menu." in text(both)
     browser.post(NEW, {"name": "Again", "start": "copy", "copy": "orders-to-payments"})
     assert newest("again").document == newest("orders-to-payments").document
 

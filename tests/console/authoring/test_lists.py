@@ -11,8 +11,7 @@ from django.test import Client
 
 from registry.models import Event, Integration, ListPreference, Person, SavedView
 from registry.services.authoring import integrations, labels, lifecycle, lists
-from tests.console.browsing import form, text
-from tests.wording import wording
+from tests.console.browsing import form, markup, text
 
 Count = Callable[..., Any]
 LIST = "/integrations/"
@@ -94,7 +93,7 @@ def test_a_view_is_saved_found_and_stands_one_click_away(
     given = {"name": "Errors first", "query": "order=-findings&state=proposed&junk=1&columns=type", "is_shared": "on"}
     answer = by_ann.post(VIEWS, given)
     assert answer["Location"] == f"{LIST}?state=proposed&order=-findings&columns=type"
-    page = by_ann.get(answer["Location"]).content.decode()
+    page = markup(by_ann.get(answer["Location"]))
     assert 'order=-findings&amp;columns=type" aria-current="true">Errors first</a>' in page
     assert "shared with everyone" in page
     by_ann.force_login(cora)
@@ -106,7 +105,7 @@ def test_a_list_begins_with_the_view_its_reader_chose(by_ann: Client, feeds: lis
     by_ann.post("/lists/integrations/default/", {"view": str(view.pk)})
     assert by_ann.get(LIST)["Location"] == f"{LIST}?state=retired"
     assert by_ann.get(f"{LIST}?order=name").status_code == 200
-    assert wording("your-list-begins-here") in text(by_ann.get(VIEWS))
+    assert "Your default" in text(by_ann.get(VIEWS))
     by_ann.post("/lists/integrations/default/")
     assert by_ann.get(LIST).status_code == 200
 
@@ -133,7 +132,7 @@ def test_its_owner_renames_shares_and_deletes_a_view(by_ann: Client, ann: Person
     address = f"{VIEWS}{view.pk}/"
     refused = by_ann.post(address, {"name": "Two"})
     assert refused.status_code == 400
-    assert wording("is-the-name-of-another-view") in text(refused)
+    assert "Is the name of another view of yours" in text(refused)
     by_ann.post(address, {"name": "Three", "is_shared": "on"})
     view.refresh_from_db()
     assert (view.name, view.is_shared) == ("Three", True)
@@ -167,7 +166,7 @@ def test_the_page_says_what_will_happen_and_to_how_many(by_ann: Client, feeds: l
     page = by_ann.get(LABELS, {"act": "tag", "chosen": ["feed-0", "feed-2", "nothing"]})
     said = text(page)
     assert "Tag 1 integration" in said
-    assert wording("is-retired-and-stays-as-it", 1, 2) in said
+    assert "1 is retired and stays as it is: Feed 2" in said
     assert "Tag 3 integrations" in text(by_ann.get(LABELS, {"act": "tag", "all": "on", "query": ""}))
     assert "Tag 2 integrations" in text(by_ann.get(LABELS, {"act": "tag", "all": "on", "query": "q=feed"}))
     assert "Nothing selected" in text(by_ann.get(LABELS, {"act": "tag"}))
@@ -181,7 +180,7 @@ def test_what_was_shown_is_what_is_done(by_ann: Client, feeds: list[Integration]
     assert answer.redirect_chain[0][0] == f"{LIST}?q=feed"
     said = text(answer)
     assert "2 integrations tagged." in said
-    assert wording("not-changed-feed-is-retired", 1, 2) in said
+    assert "1 not changed: Feed 2 is retired and can't be changed." in said
     tagged = Integration.objects.listing(tag="peak-season").order_by("slug")
     assert [each.slug for each in tagged] == ["feed-0", "feed-1"]
     assert Event.objects.filter(kind="integration.tagged").count() == 2
@@ -208,12 +207,12 @@ def test_an_owner_is_named_and_taken_away(by_ann: Client, feeds: list[Integratio
     sent = form(by_ann.get(LABELS, {"act": "owner", "chosen": "feed-0"}))
     refused = by_ann.post(LABELS, sent | {"owner": "nobody-like-that"})
     assert refused.status_code == 400
-    assert wording("is-nobodys-username") in text(refused)
+    assert "Is not a known user name." in text(refused)
     assert form(refused) == sent | {"owner": "nobody-like-that"}
     by_ann.post(LABELS, sent | {"owner": "cora"})
     assert Integration.objects.get(slug="feed-0").owner == cora
     said = text(by_ann.post(LABELS, sent | {"owner": "cora"}, follow=True))
-    assert wording("integrations-assigned-to-that", 0, 1) in said
+    assert "0 integrations assigned to that owner. 1 already had it." in said
     by_ann.post(LABELS, sent | {"owner": ""})
     assert Integration.objects.get(slug="feed-0").owner is None
 
@@ -222,7 +221,7 @@ def test_an_odd_tag_is_refused_beside_the_field_and_nothing_is_lost(by_ann: Clie
     sent = form(by_ann.get(LABELS, {"act": "tag", "chosen": "feed-0"}))
     answer = by_ann.post(LABELS, sent | {"tags": "good no_good"})
     assert answer.status_code == 400
-    assert wording("is-not-a-plain-name") in text(answer)
+    assert "Is not a valid name." in text(answer)
     assert form(answer) == sent | {"tags": "good no_good"}
 
 

@@ -10,7 +10,6 @@ from console import fields
 from registry.models import Integration, Person
 from registry.record import documents
 from tests.console import browsing
-from tests.wording import wording
 
 EDIT = "/integrations/orders-to-payments/edit"
 PARTIES = f"{EDIT}/parties/"
@@ -47,21 +46,24 @@ def test_cells_go_from_the_focused_one_on_and_new_rows_are_added() -> None:
         "Lag|pagerduty|on-call|",
         "|email|team@example.com|",
     ]
-    assert (done.message, done.focus) == (wording("pasted-rows-of-them-new", 2, 1), f"{ROUTES}.1.channel")
+    assert (done.message, done.focus) == ("Pasted 2 rows, 1 of them new.", f"{ROUTES}.1.channel")
 
 
 def test_a_first_row_with_the_columns_names_says_what_goes_where() -> None:
     text = monitoring()
     done = paste(text, f"{ROUTES}.0.target", "Target\tremarks\tCONDITION\nx\tignored\tnew\n")
     assert rows(text)[0] == "new|pagerduty|x|At once"
-    assert done.message == wording("pasted-row-over-existing-rows", 1)
+    assert done.message == "Pasted 1 row over existing rows. Not pasted, because the table has no such column: remarks."
 
 
 def test_what_is_none_of_the_choices_is_said_and_leaves_the_cell_as_it_was() -> None:
     text = monitoring()
     done = paste(text, f"{ROUTES}.0.channel", "pigeon\nslack\ndrum\nflag\nsmoke")
     assert [each.split("|")[1] for each in rows(text)] == ["pagerduty", "slack", "", "", ""]
-    assert done.message == wording("pasted-rows-of-them-new-not-pasted", 5, 3, 1, 3, 4, 1)
+    assert done.message == (
+        "Pasted 5 rows, 3 of them new. Not pasted, because they are not valid choices: “pigeon” in Channel, "
+        "row 1; “drum” in Channel, row 3; “flag” in Channel, row 4 and 1 more."
+    )
 
 
 def pasted_into(section: str, document: Any, name: str, table: str) -> tuple[Any, str]:
@@ -167,9 +169,9 @@ def test_tab_separated_text_is_read_as_spreadsheets_write_it(pasted: str, cells:
 @pytest.mark.parametrize(
     ("pasted", "said"),
     [
-        ("a\tslack\n" * 10_000, wording("nothing-was-pasted-rows-exceed", "10,000", 200)),
-        ("a\n" * 300_000, wording("nothing-was-pasted-rows-exceed", "300,000", 200)),
-        ("\n\n\t", wording("there-was-nothing-to-paste")),
+        ("a\tslack\n" * 10_000, "Nothing was pasted: 10,000 rows exceed the limit of 200 per list."),
+        ("a\n" * 300_000, "Nothing was pasted: 300,000 rows exceed the limit of 200 per list."),
+        ("\n\n\t", "The clipboard is empty."),
     ],
 )
 def test_what_is_too_much_or_nothing_changes_nothing(pasted: str, said: str) -> None:

@@ -29,7 +29,7 @@ def shown(client: Client, by: Person, query: str = "") -> list[str]:
 
 
 def words(html: str) -> str:
-    return re.sub(r"<[^>]+>", "", html)
+    return re.sub(r"<[^>]+>", "", html).strip()
 
 
 def test_each_scenario_shows_its_result_for_the_version_on_the_page(

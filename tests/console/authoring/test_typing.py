@@ -10,7 +10,6 @@ from registry.record import documents
 from registry.record.renames import Rename, renamed, suggested
 from registry.services.authoring import revisions
 from tests.console import browsing
-from tests.wording import wording
 
 EDIT = "/integrations/orders-to-payments/edit"
 
@@ -55,7 +54,7 @@ def test_an_operation_is_typed_as_the_template_writes_it(browser: Client, typed:
 
 def test_an_address_nobody_knows_is_left_with_what_to_do(browser: Client) -> None:
     page = save(browser, "contracts", contracts__0__operations__0__path="https://wms.example.com/api/stock")
-    assert wording("add-https-wms-example-com") in browsing.text(page)
+    assert "Add https://wms.example.com under Base URLs, and write /api/stock here." in browsing.text(page)
 
 
 def test_the_catalogue_is_offered_where_it_can_be_chosen_from(browser: Client) -> None:

@@ -17,7 +17,6 @@ from registry.services.live import releases
 from registry.services.review import submitting
 from tests import landscape
 from tests.console.browsing import text
-from tests.wording import wording
 
 Count = Callable[..., Any]
 
@@ -45,7 +44,7 @@ def test_a_team_is_chosen_from_a_menu_while_that_is_short_and_typed_then(
     page = by_ada.get(edit).content.decode()
     assert '<option value="checkout"' not in page
     assert re.search(r'<input type="text" name="team" value="checkout"[^>]* id="id_team"', page)
-    assert wording("by-its-short-name-its-leads") in unescape(page)
+    assert "Enter the short name. The team's leads sign for this system." in unescape(page)
     assert by_ada.post(edit, {"name": "Orders", "team": "team-7"}).status_code == 302
     assert System.objects.get(slug="order-service").team == Team.objects.get(slug="team-7")
     for wrong in ("nothing", "\x00", "team-7 "):
@@ -85,7 +84,7 @@ def test_an_architect_adds_a_system_and_changes_none(
     assert client.post(reverse("system-new"), {"name": "Ledger", "slug": "ledger"}).status_code == 302
     answer = client.post(reverse("system-new"), {"name": "Mine", "slug": "order-service"})
     assert answer.status_code == 400
-    assert wording("the-catalog-has-order-service") in answer.content.decode()
+    assert "The catalog has order-service already, and only an administrator changes it." in answer.content.decode()
     assert client.get(reverse("system-edit", args=["ledger"])).status_code == 403
     assert System.objects.filter(name="Mine").count() == 0
     client.force_login(mallory)
@@ -114,7 +113,7 @@ def test_a_system_that_only_records_name_has_a_page_that_says_so(
     client.force_login(ann)
     answer = client.get(reverse("system", args=["order-service"]))
     assert answer.status_code == 200
-    assert wording("the-catalog-does-not-know-it") in answer.content.decode()
+    assert "it is not in the catalog" in answer.content.decode()
 
 
 # --- who uses what -----------------------------------------------------------------------------------------------
@@ -138,8 +137,8 @@ def test_a_system_is_shown_on_either_side_with_all_it_touches(
         name="ci", system=catalog.systems["order-service"], environment=catalog.environments["staging"], by=ada
     )
     said = text(by_ann.get(reverse("system", args=["order-service"])))
-    assert wording("valid-service-token", 1) in said
-    assert wording("as-provider-in-no-design", 0) in said
+    assert "1 valid service token" in said
+    assert "as provider in 0 No design record names it as a provider." in said
     assert "as consumer in 2" in said
     assert "Connected systems 1 payment-service provider in 2" in said
     assert "orders.events Reads" in said
@@ -161,7 +160,7 @@ def test_the_list_of_systems_counts_both_sides_and_names_the_unknown(
     said = text(by_ann.get(reverse("systems")))
     assert "Order Service order-service Checkout 0 1 0" in said
     assert "Payment Service payment-service Payments 1 0 0" in said
-    assert wording("named-in-records-but-not-in") in said
+    assert "Named in records but not in this catalog: newsletter ." in said
     assert "Payment Service" not in text(by_ann.get(reverse("systems"), {"team": "checkout"}))
 
 
@@ -169,8 +168,8 @@ def test_a_team_is_shown_with_what_it_signs_and_the_reviews_that_wait(
     by_ann: Client, review: Review, sign: Callable[..., None]
 ) -> None:
     said = text(by_ann.get(reverse("team", args=["checkout"])))
-    assert wording("reviews-waiting-for-its-leads", 1, "0.1", 7) in said
-    assert wording("integrations-its-leads-sign", 1) in said
+    assert "Reviews waiting for its leads 1 Orders to payments 0.1 Submitted by Ann Archer due in 7 days" in said
+    assert "Integrations its leads sign for 1" in said
     assert "Cora Cole Lead" in said
     assert "Order Service" in said
     sign(review, "author", "consumer_lead")
@@ -188,13 +187,13 @@ def test_an_environment_says_what_it_serves_now(
     draft = revisions.save_section(draft, "sla", {"rto": "PT4H"}, by=ann, if_match=draft.etag)
     sign(submitting.submit(draft, by=ann, if_match=draft.etag, change_note="Sooner"))
     served = text(by_ann.get(reverse("environment", args=["production"])))
-    assert wording("orders-to-payments-active", "1.1", 2) in served
+    assert "Orders to payments Active 1.1 2" in served
     history = text(by_ann.get(reverse("environment", args=["production"]), {"show": "releases"}))
-    assert wording("orders-to-payments", 2, "1.1") in history
-    assert wording("orders-to-payments", 1, "1.0") in history
+    assert "2 Orders to payments 1.1" in history
+    assert "1 Orders to payments 1.0" in history
     releases.publish(first, Environment.objects.get(slug="production"), by=zoe)
     served = text(by_ann.get(reverse("environment", args=["production"])))
-    assert wording("orders-to-payments-active-is", "1.0", "1.1", 3) in served
+    assert "Orders to payments Active 1.0 1.1 is in force 3" in served
     everywhere = text(by_ann.get(reverse("environments")))
     assert "Orders to payments 1.1 1.1 1.1 1.0, not 1.1" in everywhere
     catalogs.save_environment(slug="qa", name="QA", position=9, by=ada)

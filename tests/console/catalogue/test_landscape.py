@@ -17,7 +17,6 @@ from registry.models.landscape import Wanted
 from registry.services.authoring import integrations
 from registry.services.operations import deploy_checks
 from tests.console.browsing import text
-from tests.wording import wording
 
 Count = Callable[[int], Any]
 PAGE = "/landscape/"
@@ -65,7 +64,7 @@ def test_systems_and_topics_stand_on_the_map_and_lead_to_their_pages(told: Integ
 
 def test_the_list_says_what_the_map_shows(told: Integration, by_ann: Client) -> None:
     shown = text(by_ann.get(PAGE))
-    assert wording("the-map-as-a-list-lines", 3) in shown
+    assert "The map as a list: 3 lines" in shown
     assert "Order Service Payment Service REST/HTTPS, proposed Orders to payments" in shown
     assert "orders.events mail-service message, proposed Orders to mail" in shown
 
@@ -75,8 +74,8 @@ def test_around_a_system_the_page_says_who_needs_it_directly_and_through_others(
 ) -> None:
     page = by_ann.get(f"{PAGE}?system=payment-service")
     shown = text(page)
-    assert wording("what-depends-on-payment") in shown
-    assert wording("system-needs-it-directly-more", 1, 1) in shown
+    assert "What depends on Payment Service" in shown
+    assert "1 system needs it directly, 1 more through others." in shown
     assert "Order Service Orders to payments (proposed)" in shown
     assert "mail-service in 2 steps, through Order Service Orders to mail (proposed)" in shown
     assert 'class="map-place is-focus" data-place="payment-service"' in page.content.decode()
@@ -85,7 +84,7 @@ def test_around_a_system_the_page_says_who_needs_it_directly_and_through_others(
 def test_what_a_system_needs_is_told_apart(told: Integration, by_ann: Client) -> None:
     shown = text(by_ann.get(f"{PAGE}?system=order-service"))
     assert "Directly 1 mail-service" in shown
-    assert wording("dependencies-of-this-system", 1) in shown
+    assert "Dependencies of this system 1 Payment Service" in shown
 
 
 @pytest.mark.parametrize(
@@ -110,9 +109,9 @@ def test_filters_leave_on_the_map_what_they_ask_for(
     [
         ("", "No map yet"),
         ("?state=active", "Nothing matches"),
-        ("?system=nobody", wording("no-design-record-speaks-of-2")),
-        ("?system=%00%3Cb%3E&team=%FF&state=%00", wording("no-design-record-names")),
-        ("?system=" + "x" * 5_000, wording("no-design-record-speaks-of")),
+        ("?system=nobody", "No design record names “nobody”"),
+        ("?system=%00%3Cb%3E&team=%FF&state=%00", "No design record names “<b>”"),
+        ("?system=" + "x" * 5_000, "No design record names"),
     ],
 )
 def test_where_there_is_nothing_to_show_the_page_says_why(by_ann: Client, query: str, words: str) -> None:
@@ -126,7 +125,7 @@ def test_more_than_can_be_read_is_shown_by_team(
 ) -> None:
     monkeypatch.setattr(maps, "MAX_AGREEMENTS", 1)
     page = by_ann.get(PAGE)
-    assert wording("so-it-shows-teams") in text(page)
+    assert "so it shows teams" in text(page)
     assert places(page) == ["team ", "team checkout", "team payments"]
     assert "Checkout Payments 1 use" in text(page)
 
@@ -182,8 +181,8 @@ def test_a_map_that_cannot_be_arranged_leaves_the_list(
 
     monkeypatch.setattr(graphviz.arrange, "__kwdefaults__", {"seconds": 0.001})
     shown = text(by_ann.get(PAGE))
-    assert wording("could-not-be-arranged-in-time") in shown
-    assert wording("the-map-as-a-list-lines", 3) in shown
+    assert "took too long to draw" in shown
+    assert "The map as a list: 3 lines" in shown
 
 
 def test_a_crash_is_not_reported_as_a_timeout(

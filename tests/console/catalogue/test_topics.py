@@ -11,7 +11,6 @@ from registry.models import Integration, Person
 from registry.services.authoring import integrations, lifecycle, revisions
 from tests import landscape
 from tests.console.browsing import text
-from tests.wording import wording
 
 Count = Callable[..., Any]
 PLACED = "com.example.orders.order.placed.v1"
@@ -123,8 +122,8 @@ def test_a_topics_page_says_who_writes_who_reads_and_where_records_differ(
     with django_assert_num_queries(8):
         page = by_ann.get(reverse("topic", args=["orders.events"]))
     said = text(page)
-    assert wording("the-records-do-not-agree-on") in said
-    assert wording("written-by-order-service", 1) in said
+    assert "Design records disagree on its partitions." in said
+    assert "Written by 1 order-service" in said
     assert "payment-service.orders payment-service Orders to payments" in said
     assert "loyalty.points loyalty Orders to points" in said
     assert "Orders to payments 0.1 Draft order-service 12 differs" in said
@@ -148,25 +147,25 @@ def test_the_revision_in_force_and_the_draft_are_both_compared(
     draft = revisions.start_draft(approved, by=ann)
     revisions.save_section(draft, "topics", [topic()], by=ann, if_match=draft.etag)
     page = by_ann.get(reverse("topic", args=["orders.events"]))
-    assert wording("orders-to-payments-draft", "1.1") in text(page)
+    assert "Orders to payments 1.1 Draft" in text(page)
 
 
 def test_where_failures_go_says_whose(by_ann: Client, shared: list[Integration]) -> None:
     said = text(by_ann.get(reverse("topic", args=["orders.events.dead"])))
-    assert wording("takes-what-could-not-be") in said
+    assert "Receives dead letters from orders.events ." in said
     assert "Events on it" not in said
 
 
 def test_a_place_for_failures_that_nobody_describes_has_a_page(by_ann: Client, ann: Person) -> None:
     integrations.create(name="One", slug="one", document={"topics": [topic()]}, by=ann)
     said = text(by_ann.get(reverse("topic", args=["orders.events.dead"])))
-    assert wording("no-record-describes-it") in said
+    assert "No record describes it" in said
 
 
 def test_an_event_that_may_travel_on_two_topics_says_so(by_ann: Client, ann: Person) -> None:
     document = record("x", topic(), topic(name="orders.replay", dead_letter=None), events=[event()])
     integrations.create(name="One", slug="one", document=document, by=ann)
-    assert wording("here-or-on-orders-replay") in text(by_ann.get(reverse("topic", args=["orders.events"])))
+    assert "here or on orders.replay" in text(by_ann.get(reverse("topic", args=["orders.events"])))
 
 
 def test_events_are_listed_by_type(by_ann: Client, shared: list[Integration], django_assert_num_queries: Count) -> None:
@@ -185,7 +184,7 @@ def test_an_events_page_shows_its_schemas(
     with django_assert_num_queries(5):
         page = by_ann.get(reverse("event", args=[PLACED]))
     said = text(page)
-    assert wording("design-records-define-different", 2) in said
+    assert "Design records define 2 different schemas" in said
     assert "Orders to points 0.1 Draft order-service loyalty orders.events Schema 2" in said
     assert "total integer In cents." in said
 

@@ -6,7 +6,6 @@ from console.changes import Marker
 from console.changes.alignment import Budget
 from console.changes.lines import laid_out, stretches
 from registry.diff import Change
-from tests.wording import wording
 
 
 def schema(**properties: str) -> str:
@@ -61,4 +60,4 @@ def test_whatever_was_typed_is_escaped() -> None:
 
 def test_a_text_too_long_for_the_page_says_how_much_is_left_out() -> None:
     told = cells(None, "\n".join(str(n) for n in range(5_000)), language="proto")
-    assert wording("more-lines-in-the-document", "2,000") in told
+    assert "2,000 more lines in the document." in told

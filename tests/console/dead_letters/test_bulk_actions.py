@@ -12,7 +12,6 @@ from registry.models import DeadLetter, DeadLetterSource, Environment, Integrati
 from tests import letters
 from tests.console.browsing import browse, form, text
 from tests.states import shared_fixture
-from tests.wording import wording
 
 
 @shared_fixture
@@ -40,16 +39,16 @@ def test_all_of_a_group_are_archived_once_it_was_said_how_many(
     assert where in linked
     with django_assert_num_queries(11):
         page = client.get(where)
-    assert wording("archive-messages-all-with-the", 2) in text(page)
+    assert "Archive 2 messages All with the cause TimeoutError, not only those on this page." in text(page)
     assert "Open 2 Archived" in text(page)
     sent = form(page)
     refused = client.post(where, sent | {"why": ""})
     assert (refused.status_code, "why: is missing" in text(refused)) == (400, True)
     letters.letter(source, error_class="TimeoutError")
     done = client.post(where, sent | {"why": "Sold out"}, follow=True)
-    assert wording("messages-are-archived", 2) in text(done)
+    assert "2 messages are archived." in text(done)
     assert list(source.letters.order_by("pk").values_list("state", flat=True)) == ["archived"] * 2 + ["open"] * 2
-    assert wording("none-of-them-is-left") in text(client.post(where, sent | {"why": "Again"}))
+    assert "None of the selected messages" in text(client.post(where, sent | {"why": "Again"}))
 
 
 def test_where_more_fit_than_are_done_at_once_one_is_asked_again(
@@ -62,8 +61,8 @@ def test_where_more_fit_than_are_done_at_once_one_is_asked_again(
     page = client.get(where)
     again = client.post(where, form(page))
     assert again["Location"] == where
-    assert wording("none-of-them-is-left") in text(client.post(where, form(page)))
-    assert wording("message-is-assigned-to-you", 1) in text(client.post(where, form(client.get(where)), follow=True))
+    assert "None of the selected messages" in text(client.post(where, form(page)))
+    assert "1 message is assigned to you." in text(client.post(where, form(client.get(where)), follow=True))
 
 
 def test_discarding_many_says_that_it_takes_two_and_how(
@@ -74,9 +73,9 @@ def test_discarding_many_says_that_it_takes_two_and_how(
         letters.letter(source)
     page = client.get(address(source, act="discard"))
     assert "Nothing to discard" in text(page)
-    assert wording("discarding-these-messages-requires", 1) in text(page)
+    assert "Discarding these messages requires two people: there are more than 1." in text(page)
     assert f'href="{address(source, act="archive")}">Archive them first' in page.content.decode()
-    assert wording("open-unchanged-not-archived", 2) in text(page)
+    assert "Open 2 Unchanged: not archived" in text(page)
     assert client.post(address(source, act="discard"), {"count": 2, "newest": 9**9, "why": "x"}).status_code == 409
     assert not source.letters.exclude(state="open").exists()
 

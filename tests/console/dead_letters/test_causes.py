@@ -11,7 +11,6 @@ from tests import letters
 from tests.console.browsing import browse, text
 from tests.registry.dead_letters.failure_headers import samples
 from tests.states import shared_fixture
-from tests.wording import wording
 
 pytestmark = pytest.mark.usefixtures("ann_in_team")
 
@@ -44,8 +43,8 @@ def test_it_says_who_failed_where_it_lay_and_by_whose_word(source: DeadLetterSou
     said = text(shown)
     assert "Failed in payments Originally in orders.placed, partition 5, offset 4294967301" in said
     assert "Sent 04 Nov 2025, 08:11:25 UTC" in said
-    assert wording("as-told-by-spring-kafka") in said
-    assert wording("sent-by-the-clock-of-its") in said
+    assert "Reported by Spring Kafka" in said
+    assert "Sent, by the clock of its producer" in said
     assert "Stack trace a.Broken: no stock" in said
     for harmful in ("<b>x</b>", "\u202e", "\x1b"):
         assert harmful not in shown.content.decode()
@@ -93,8 +92,8 @@ def test_fields_of_a_table_that_are_hidden_are_hidden_there_too(source: DeadLett
 @pytest.mark.parametrize(
     ("sample", "told"),
     [
-        ("azure-service-bus", wording("maxdeliverycountexceeded-it")),
-        ("rabbitmq-quorum", wording("deliveries-counted-rabbitmq-lets", 21, 4, 20)),
+        ("azure-service-bus", "MaxDeliveryCountExceeded It reached the queue's delivery limit"),
+        ("rabbitmq-quorum", "Deliveries counted 21; RabbitMQ 4 lets a quorum queue go up to 20"),
         ("rabbitmq-quorum", "Times acquired 22"),
         ("nservicebus", "Thrown in Sales"),
         ("pulsar", "Originally in persistent://shop/orders/placed, 12:4:-1"),
@@ -113,4 +112,4 @@ def test_of_sqs_it_says_that_the_moment_is_of_its_sending(source: DeadLetterSour
     source.broker.kind = "sqs"
     source.broker.save(update_fields=["kind"])
     headers = samples.headers(samples.sample("sqs-moved")["headers"])
-    assert wording("sqs-tells-when-it-was-sent") in text(page(source, ann, headers))
+    assert "SQS records when a message was sent, not when it failed" in text(page(source, ann, headers))

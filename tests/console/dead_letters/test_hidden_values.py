@@ -30,7 +30,6 @@ from tests.console.browsing import browse, text
 from tests.letters import taken
 from tests.registry.dead_letters.redrives import redriving
 from tests.states import shared_fixture
-from tests.wording import wording
 
 pytestmark = pytest.mark.usefixtures("ann_in_team")
 
@@ -118,7 +117,7 @@ def test_what_is_hidden_is_shown_nowhere(place: str, job: RedriveJob, oncall: Pe
 def test_nothing_is_found_by_what_is_hidden(job: RedriveJob, oncall: Person) -> None:
     client = browse(oncall)
     for name, value in (("q", "has no card"), ("q", KEY), ("ordering_key", KEY)):
-        assert wording("none-fits") in text(client.get(reverse("letters", args=[job.source_id], query={name: value})))
+        assert "Try fewer filters." in text(client.get(reverse("letters", args=[job.source_id], query={name: value})))
     letter = DeadLetter.objects.get(state="open")
     shown = text(client.get(reverse("letters", args=[job.source_id], query={"ordering_key": letter.ordering_key})))
     assert "CardError" in shown

@@ -10,9 +10,8 @@ from registry.dead_letters import edits, ledger, payloads
 from registry.dead_letters.masking import HIDDEN
 from registry.models import DeadLetter, DeadLetterSource, Environment, Event, Integration, Person
 from tests import database, landscape, letters
-from tests.console.browsing import browse, text
+from tests.console.browsing import browse, markup, text
 from tests.states import shared_fixture
-from tests.wording import wording
 
 pytestmark = pytest.mark.usefixtures("ann_in_team")
 
@@ -51,7 +50,7 @@ def test_an_edit_says_who_when_why_and_what(
     with django_assert_num_queries(16):
         shown = client.get(reverse("letter", args=[letter.pk]))
     said = text(shown)
-    assert wording("edited-otto-oncall-just-now", 1) in said
+    assert "Edited 1 Otto Oncall just now , compared with the original message Used when sent" in said
     for each in ("Changed: Header tenant blue → green", "Added: Header new 1", "Removed: Header gone x"):
         assert each in said
     assert "<del> &quot;total&quot;: <b>&quot;83,96&quot;</b>" in " ".join(shown.content.decode().split())
@@ -63,7 +62,7 @@ def test_that_a_hidden_value_became_another_is_said_without_it(letter: DeadLette
     body = json.dumps({"email": "other@example.com", "total": "83,96", "note": "\u202egnp"}).encode()
     fixed(letter, oncall, body=body, headers=[("tenant", "blue"), ("gone", "x"), ("email", "other@example.com")])
     shown = page(letter, ann)
-    assert wording("another-hidden-value-at-body") in text(shown)
+    assert "Another hidden value at body/email ." in text(shown)
     assert "Changed: Header email Another hidden value." in text(shown)
     assert "@example.com" not in text(shown)
 
@@ -77,7 +76,7 @@ def test_of_many_edits_the_newest_are_compared(
     with django_assert_num_queries(17):
         said = text(client.get(reverse("letter", args=[letter.pk])))
     assert said.count("Changed: Header tenant") == 3
-    assert said.count(wording("what-it-changed-is-not-worked")) == 4
+    assert said.count("This edit is too large to compare.") == 4
 
 
 def test_a_long_body_is_not_compared(source: DeadLetterSource, oncall: Person) -> None:
@@ -85,7 +84,7 @@ def test_a_long_body_is_not_compared(source: DeadLetterSource, oncall: Person) -
     letter = letters.letter(source, body=b"x" * 150_000)
     letter.source.refresh_from_db()
     fixed(letter, oncall, body=b"x" * 149_999, headers=[])
-    assert wording("it-is-changed-and-too-long") in text(page(letter, oncall))
+    assert "Changed. Too long to compare here." in text(page(letter, oncall))
 
 
 # --- mending one ---------------------------------------------------------------------------------------------------
@@ -112,7 +111,7 @@ def test_an_untouched_form_changes_nothing(source: DeadLetterSource, oncall: Per
         letter = letters.letter(source, body=body, headers=headers)
         address = reverse("letter-edit", args=[letter.pk])
         refused = client.post(address, sent(client.get(address)))
-        assert (refused.status_code, wording("nothing-is-changed") in text(refused)) == (409, True), body
+        assert (refused.status_code, "No changes." in text(refused)) == (409, True), body
         client.post(address, sent(client.get(address), reason="Only a header", name=["tenant"], value=["x"]))
         made = letter.edits.get()
         made.letter.source.refresh_from_db()
@@ -123,7 +122,7 @@ def test_a_second_edit_starts_from_what_would_be_sent(letter: DeadLetter, oncall
     first = fixed(letter, oncall, headers=[("tenant", "green"), ("email", "other@example.com")])
     client, address = browse(oncall), reverse("letter-edit", args=[letter.pk])
     page = client.get(address)
-    assert wording("it-starts-from-the-edit-of") in text(page)
+    assert "This form starts from the edit by Otto Oncall" in text(page)
     assert '"total": 8396' in page.context["body"]
     assert [each.name for each in page.context["headers"] if not each.is_new] == ["tenant", "email"]
     answer = client.post(address, sent(page, body=page.context["body"].replace("8396", "8397")))
@@ -139,11 +138,11 @@ def test_one_may_start_again_from_the_letter_as_it_came(letter: DeadLetter, onca
     fixed(letter, oncall)
     client, address = browse(oncall), reverse("letter-edit", args=[letter.pk])
     page = client.get(address, {"from": "original"})
-    assert wording("it-starts-from-the-letter-as") in text(page)
+    assert "This form starts from the original message." in text(page)
     assert '"total": "83,96"' in page.context["body"]
     assert client.post(address, sent(page)).status_code == 302
     assert payloads.opened_edit(letter.edits.latest("pk")) == payloads.opened(letter)
-    assert wording("nothing-differs-from-the") in text(client.get(reverse("letter", args=[letter.pk])))
+    assert "No changes to the original message." in text(client.get(reverse("letter", args=[letter.pk])))
 
 
 def test_what_two_typed_at_once_is_shown_to_the_later_and_neither_is_lost(
@@ -157,7 +156,7 @@ def test_what_two_typed_at_once_is_shown_to_the_later_and_neither_is_lost(
     clash = client.post(address, mine)
     said = text(clash)
     assert clash.status_code == 409
-    assert wording("otto-oncall-edited-it") in said
+    assert "Otto Oncall edited it in the meantime" in said
     for each in ("84.00", "Changed: Header tenant green → red", "Removed: Header new 1", "Added: Header gone x"):
         assert each in said
     assert SECRET not in clash.content.decode()
@@ -206,7 +205,7 @@ def test_what_is_not_text_is_shown_and_its_headers_may_be_changed(
     letter = letters.letter(source, body=body, headers=[("tenant", "nl")])
     client, address = browse(oncall), reverse("letter-edit", args=[letter.pk])
     page = client.get(address)
-    assert wording("it-is-not-text-and-stays") in text(page)
+    assert "It is not text, so it can't be edited. You can edit the headers." in text(page)
     assert '<textarea class="code"' not in page.content.decode()
     told = sent(page, value=["be", "", ""])
     del told["body"]
@@ -227,7 +226,7 @@ def test_half_characters_are_no_error(source: DeadLetterSource, oncall: Person) 
 
 def test_the_bytes_are_downloaded_with_a_reason_that_is_written_down_first(letter: DeadLetter, oncall: Person) -> None:
     client, address = browse(oncall), reverse("letter", args=[letter.pk])
-    assert wording("keep-it-as-a-file-hidden") in text(client.get(address))
+    assert "Download with hidden values" in text(client.get(address))
     refused = client.post(address, {"act": "download", "why": " "})
     assert (refused.status_code, SECRET in refused.content.decode()) == (400, False)
     assert not Event.objects.filter(kind="letter.downloaded").exists()
@@ -258,16 +257,16 @@ def test_where_it_cannot_be_written_down_nothing_leaves(letter: DeadLetter, onca
 def test_who_may_not_reveal_downloads_nothing_that_is_hidden(letter: DeadLetter, oncall: Person, ann: Person) -> None:
     client, address = browse(ann), reverse("letter", args=[letter.pk])
     said = text(client.get(address))
-    assert wording("whoever-is-on-call-may-with") in said
+    assert "only people on call can" in said
     assert "Download the bytes" not in said
     for told in ({"act": "download", "why": "x"}, {"act": "reveal", "path": "body/email", "why": "x"}):
         refused = client.post(address, told)
-        assert (refused.status_code, wording("ask-who-is-on-call") in text(refused)) == (403, True)
+        assert (refused.status_code, "Ask the person on call." in text(refused)) == (403, True)
         assert SECRET not in refused.content.decode()
     raw = reverse("letter-raw", args=[letter.pk])
-    assert wording("ask-who-is-on-call") in text(client.get(raw))
+    assert "Ask the person on call." in text(client.get(raw))
     assert client.get(raw).status_code == 403
-    assert wording("download-it-from-its-page-with") in text(browse(oncall).get(raw))
+    assert "Download it from its page, with a reason." in text(browse(oncall).get(raw))
     assert not Event.objects.filter(kind__in=["letter.downloaded", "letter.revealed"]).exists()
 
 
@@ -304,14 +303,14 @@ def test_what_is_not_hidden_is_not_revealed(letter: DeadLetter, oncall: Person) 
     for path in ("body", "body/total", "headers/tenant", "body/email/x", "", "headers/", "x" * 10_000, "\x00"):
         told = {"act": "reveal", "path": path, "why": "Curious"}
         refused = browse(oncall).post(reverse("letter", args=[letter.pk]), told)
-        assert (refused.status_code, wording("nothing-is-hidden-there") in text(refused)) == (409, True), path
+        assert (refused.status_code, "Nothing is hidden there." in text(refused)) == (409, True), path
     assert not Event.objects.filter(kind="letter.revealed").exists()
 
 
 def test_of_very_many_hidden_values_some_can_be_chosen(source: DeadLetterSource, oncall: Person) -> None:
     letter = letters.letter(source, body=json.dumps([{"email": n} for n in range(3_000)]).encode())
     said = text(page(letter, oncall))
-    assert wording("the-first-of-can-be-chosen", 500, "3,000") in said
+    assert "The first 500 of 3,000 can be chosen here." in said
 
 
 # --- what became of it ---------------------------------------------------------------------------------------------
@@ -324,10 +323,10 @@ def test_what_became_of_it_is_told_in_words(source: DeadLetterSource, oncall: Pe
     for state in ("queued", "publishing", "uncertain"):
         ledger.move(letter, state)
     said = text(page(letter, oncall))
-    assert wording("uncertain-nobody-knows-whether") in said
+    assert "Uncertain Delivery uncertain just now , by the registry" in said
     assert "Open Reopened just now , by Otto Oncall Fixed" in said
-    assert wording("parked-set-aside-just-now-by") in said
-    assert wording("open-taken-in-just-now-by") in said
+    assert "Parked Set aside just now , by Otto Oncall Wait for the fix" in said
+    assert "Open Collected just now , by the registry" in said
 
 
 DASHBOARD = "https://grafana.example.com/d/orders"
@@ -338,7 +337,7 @@ TRACED = landscape.document(monitoring={"tracing": {"tool": "Tempo", "dashboard_
 def test_a_message_leads_to_its_trace(source: DeadLetterSource, oncall: Person) -> None:
     trace = "4bf92f3577b34da6a3ce929d0e0e4736"
     traced = letters.letter(source, headers=[("traceparent", f"00-{trace}-00f067aa0ba902b7-01")])
-    shown = page(traced, oncall).content.decode()
+    shown = markup(page(traced, oncall))
     assert f"<code>{trace}</code>" in shown
     assert f'href="{DASHBOARD}" rel="noreferrer">Open Tempo</a>' in shown
     odd = letters.letter(source, headers=[("traceparent", "00-<b>-1-01")])
@@ -352,5 +351,5 @@ def test_the_letters_one_message_died_as_stand_together(source: DeadLetterSource
     said = text(page(second, oncall))
     assert f"Open Message {first.pk} failed just now TimeoutError" in said
     assert f"Open Message {second.pk}, this one failed just now , failed again after message {first.pk}" in said
-    assert wording("open-letter-died-just-now-came", pk=third.pk) in said
-    assert wording("each-time-it-died") not in text(page(letters.letter(source), oncall))
+    assert f"Open Message {third.pk} failed just now , failed again after this one" in said
+    assert "Each time this message failed" not in text(page(letters.letter(source), oncall))

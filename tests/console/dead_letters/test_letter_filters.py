@@ -10,7 +10,7 @@ from django.utils import timezone
 
 from registry.models import DeadLetter, DeadLetterSource, Environment, Integration, Person
 from tests import letters
-from tests.console.browsing import browse, text
+from tests.console.browsing import browse, markup, text
 from tests.states import shared_fixture
 
 pytestmark = pytest.mark.usefixtures("ann_in_team")
@@ -164,7 +164,7 @@ def test_rows_are_marked_without_a_script_and_all_at_once_with_one(
     source: DeadLetterSource, wanted: DeadLetter, by_ann: Client, oncall: Person
 ) -> None:
     address = reverse("letters", args=[source.pk])
-    page = browse(oncall).get(address).content.decode()
+    page = markup(browse(oncall).get(address))
     assert page.count('<td class="choose"><input type="checkbox" name="letter"') == 2
     # Hidden until the script that handles it is loaded.
     assert '<input type="checkbox" aria-label="Select all on this page" data-page hidden>' in page

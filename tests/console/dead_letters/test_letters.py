@@ -15,9 +15,8 @@ from registry.dead_letters import edits, ledger
 from registry.models import DeadLetter, DeadLetterSource, DepthReading, Environment, Event, Integration, Person
 from registry.services.authoring import integrations
 from tests import letters
-from tests.console.browsing import browse, form, text
+from tests.console.browsing import browse, form, markup, text
 from tests.states import shared_fixture
-from tests.wording import wording
 
 pytestmark = pytest.mark.usefixtures("ann_in_team")
 
@@ -42,7 +41,7 @@ def act(client: Client, source: DeadLetterSource, what: str, *chosen: DeadLetter
 
 
 def marked(page: Any) -> list[str]:
-    return re.findall(r'name="letter" value="(\d+)"[^>]* checked', page.content.decode())
+    return re.findall(r'name="letter" value="(\d+)"[^>]* checked', markup(page))
 
 
 def test_sources_are_listed_by_what_lies_longest(source: DeadLetterSource, by_ann: Client, ops: Person) -> None:
@@ -63,7 +62,7 @@ def test_sources_are_listed_by_what_lies_longest(source: DeadLetterSource, by_an
     assert "orders.events.dead from orders.events Orders to payments Production" in said
     places = ["longest", "taken.in", "told.by.broker", "both", "orders.events.dead", "empty"]
     assert sorted(places, key=lambda each: said.index(f"{each} from")) == places
-    assert said.count(wording("of-those-taken-in")) == 1
+    assert said.count("of the collected ones") == 1
 
 
 def test_a_source_whose_broker_tells_no_age_tells_the_ledgers(source: DeadLetterSource, by_ann: Client) -> None:
@@ -72,9 +71,9 @@ def test_a_source_whose_broker_tells_no_age_tells_the_ledgers(source: DeadLetter
     DeadLetterSource.objects.update(depth=3, open_since=since)
     DepthReading.objects.create(source=source, minute=now, messages=3, open_since=since)
     page = by_ann.get(reverse("source", args=[source.pk]))
-    assert wording("oldest-open-message-hours-ago", 5) in text(page)
-    assert wording("how-old-the-oldest-was-of") in text(page)
-    assert wording("the-oldest-was-hours-old-at", 5) in page.content.decode()
+    assert "oldest open message 5 hours ago" in text(page)
+    assert "Age of the oldest open message" in text(page)
+    assert "The oldest was 5\xa0hours old at the last check" in page.content.decode()
     DeadLetterSource.objects.update(oldest_at=since)
     assert "undecided" not in text(by_ann.get(reverse("source", args=[source.pk])))
 
@@ -88,7 +87,7 @@ def test_a_source_says_that_another_log_is_there_and_what_cannot_be_counted(
     DeadLetterSource.objects.update(looked_at=now, made_anew_at=now - timedelta(hours=2))
     said = text(by_ann.get(address))
     assert "Not known" in said
-    assert wording("a-different-log-was-found", 2) in said
+    assert "A different log was found under this name 2 hours ago" in said
 
 
 def test_a_source_says_what_its_letters_died_of(
@@ -101,11 +100,11 @@ def test_a_source_says_what_its_letters_died_of(
     with django_assert_num_queries(14):
         page = by_ann.get(reverse("source", args=[source.pk]))
     said = text(page)
-    assert wording("timeouterror-not-covered-by", 2, 2, 2, 0) in said
-    assert wording("valueerror-not-covered-by-the", 1, 1) in said
+    assert "TimeoutError Not covered by the design. 2 2 ▲ Rising 2 in the last day, 0 the day before" in said
+    assert "ValueError Not covered by the design. 1 1" in said
     assert "Redrive…" not in said
-    assert wording("when-last-counted-at-most", 3, 3) in page.content.decode()
-    assert wording("the-oldest-was-hours-old-at", 5) in page.content.decode()
+    assert "3 when last counted; at most 3" in page.content.decode()
+    assert "The oldest was 5\xa0hours old at the last check" in page.content.decode()
 
 
 def test_a_redrive_is_offered_only_where_one_can_be_had(source: DeadLetterSource, oncall: Person) -> None:
@@ -113,13 +112,13 @@ def test_a_redrive_is_offered_only_where_one_can_be_had(source: DeadLetterSource
     ledger.move(parked, State.PARKED)
     client, address = browse(oncall), reverse("source", args=[source.pk])
     listed = reverse("letters", args=[source.pk])
-    assert wording("valueerror-no-open-messages", 0, 1) in text(client.get(address))
+    assert "ValueError No open messages. Change state… of all messages of ValueError 0 1" in text(client.get(address))
     assert "Redrive… messages" not in text(client.get(address))
     letters.letter(source, error_class="ValueError")
     assert "Redrive… messages of ValueError" in text(client.get(address))
     offered = f'href="{reverse("redrive-new", args=[source.pk])}?q=value">Redrive all matching…'
     for state, is_offered in (("", True), ("open", True), ("parked", False)):
-        page = client.get(listed, {"q": "value", "state": state}).content.decode()
+        page = markup(client.get(listed, {"q": "value", "state": state}))
         assert (offered in page.replace("?q=value&amp;", "?q=value")) is is_offered, state
     DeadLetterSource.objects.update(mode="counts")
     assert "Redrive… messages" not in text(client.get(address))
@@ -145,7 +144,7 @@ def test_a_list_tells_what_is_mended(source: DeadLetterSource, oncall: Person) -
     assert (page.count("Edited"), page.count("Schema validation failed")) == (1, 1)
     page = text(client.get(reverse("letter", args=[one.pk])))
     assert f"{oncall.name} edited it" in page
-    assert wording("body-as-it-came") in page
+    assert "Body as it came" in page
     assert "edited it" not in text(client.get(reverse("letter", args=[other.pk])))
 
 
@@ -153,7 +152,7 @@ def test_what_is_text_but_for_a_few_bytes_is_read_as_text(source: DeadLetterSour
     body = b'{"name": "Caf\xe9 de Paris, and what follows of it"'
     letter = letters.letter(source, body=body)
     client, address = browse(oncall), reverse("letter", args=[letter.pk])
-    assert wording("all-of-it-is-hidden-it") in text(client.get(address))
+    assert "The whole body is hidden: it is not valid JSON" in text(client.get(address))
     told = text(client.post(address, {"act": "reveal", "path": "body", "why": "A customer asks"}))
     assert "Caf" in told
     assert "de Paris, and what follows of it" in told
@@ -178,7 +177,7 @@ def test_what_lies_open_is_told_by_its_age(source: DeadLetterSource, by_ann: Cli
         letters.letter(source, died_at=now - timedelta(days=days))
     ledger.move(letters.letter(source, died_at=now), State.ARCHIVED)
     page = by_ann.get(reverse("source", args=[source.pk]))
-    assert wording("under-an-hour-under-a-day", 2, 0, 1, 1) in text(page)
+    assert "Under an hour 2 Under a day 0 Under a week 1 Older 1 Collected" in text(page)
     ledger.move_all(source.letters.values_list("pk", flat=True), State.OPEN, State.ARCHIVED)
     assert "Under an hour" not in text(by_ann.get(reverse("source", args=[source.pk])))
 
@@ -193,7 +192,7 @@ def test_the_list_draws_a_day_of_every_source(
         letters.source(source.integration, source.broker)
         with django_assert_num_queries(4):
             page = by_ann.get(reverse("dead-letters"))
-    assert page.content.decode().count(wording("in-the-last-day-from-to", 4, 9, 9)) == 1
+    assert page.content.decode().count("In the last day from 4 to 9, at most 9") == 1
 
 
 def test_letters_are_found(source: DeadLetterSource, by_ann: Client, django_assert_num_queries: Any) -> None:
@@ -224,11 +223,11 @@ def test_letters_are_parked_opened_archived_and_discarded(source: DeadLetterSour
         assert [each.state for each in source.letters.order_by("pk")] == [state, state, "open"]
     where = act(client, source, "discard", *made[:2], why="Test orders")["Location"]
     asks = client.get(where)
-    assert wording("discard-messages-permanently-the", 2) in text(asks)
+    assert "Discard 2 messages permanently The selected messages" in text(asks)
     assert [each.state for each in source.letters.order_by("pk")] == ["archived", "archived", "open"]
     sent = form(asks)
     assert sent["why"] == "Test orders"
-    assert wording("messages-are-discarded", 2) in text(client.post(where, sent, follow=True))
+    assert "2 messages are discarded." in text(client.post(where, sent, follow=True))
     assert [each.state for each in source.letters.order_by("pk")] == ["discarded", "discarded", "open"]
     act(client, source, "take", made[2])
     assert source.letters.get(pk=made[2].pk).assignee == oncall
@@ -239,11 +238,11 @@ def test_what_is_refused_is_said_and_nothing_is_done(source: DeadLetterSource, o
     client, letter = browse(oncall), letters.letter(source)
     address = reverse("letters", args=[source.pk])
     unmarked = client.post(address, {"act": "park", "why": "Sold out"})
-    assert (unmarked.status_code, wording("no-letter-is-marked") in text(unmarked)) == (400, True)
+    assert (unmarked.status_code, "No messages selected." in text(unmarked)) == (400, True)
     assert 'value="Sold out"' in unmarked.content.decode()
     letters.letter(source)
     refused = client.post(address, {"act": "park", "letter": letter.pk})
-    assert (refused.status_code, wording("why-is-missing-write-a-few") in text(refused)) == (400, True)
+    assert (refused.status_code, "Why is missing. Write a few words." in text(refused)) == (400, True)
     # The selection and the input are kept.
     assert marked(refused) == [str(letter.pk)]
     refused = act(client, source, "reopen", letter, why="They are back")
@@ -342,7 +341,9 @@ def test_letters_are_taken_away_as_a_file(source: DeadLetterSource, by_ann: Clie
 def test_what_the_design_says_against_it_is_said(source: DeadLetterSource, by_ann: Client) -> None:
     letter = letters.letter(source, message="400 VALIDATION_ERROR: no such order")
     for name, key in (("source", source.pk), ("letter", letter.pk)):
-        assert wording("the-design-says-log-do-not") in text(by_ann.get(reverse(name, args=[key]))), name
+        assert "The design says: Log, do not retry: fix the request" in text(by_ann.get(reverse(name, args=[key]))), (
+            name
+        )
 
 
 def test_a_group_says_what_the_design_says_or_that_it_says_nothing(source: DeadLetterSource, by_ann: Client) -> None:
@@ -350,9 +351,9 @@ def test_a_group_says_what_the_design_says_or_that_it_says_nothing(source: DeadL
     letters.letter(source, error_class="Teapot", message="HTTP 418")
     ledger.move(letters.letter(source, error_class="Old", message="HTTP 400"), State.ARCHIVED)
     said = text(by_ann.get(reverse("source", args=[source.pk])))
-    assert wording("throttled-the-design-says-back", 429) in said
-    assert wording("teapot-the-design-says-nothing") in said
-    assert wording("old-none-is-open") in said
+    assert "Throttled The design says: Back off as Retry-After says payments-api 429 RATE_LIMITED" in said
+    assert "Teapot Not covered by the design." in said
+    assert "Old No open messages." in said
 
 
 def test_where_no_design_is_in_force_that_is_said_once(catalog: Any, ann: Person, by_ann: Client) -> None:
@@ -361,8 +362,8 @@ def test_where_no_design_is_in_force_that_is_said_once(catalog: Any, ann: Person
     for error in ("One", "Two"):
         letters.letter(source, error_class=error)
     said = text(by_ann.get(reverse("source", args=[source.pk])))
-    assert said.count(wording("no-design-is-in-force-here")) == 1
-    assert wording("the-design-says-nothing") not in said
+    assert said.count("No design is in force here") == 1
+    assert "The design is empty" not in said
 
 
 def test_a_page_of_oddities_stays_small() -> None:

@@ -27,7 +27,6 @@ from tests.console.browsing import form, text
 from tests.on_call import oncall as oncall
 from tests.registry.dead_letters.redrives import redriving
 from tests.states import shared_fixture
-from tests.wording import wording
 
 TOPIC = "orders.events"
 UNPROCESSABLE = "HTTP 400 VALIDATION_ERROR"
@@ -85,16 +84,17 @@ def test_the_plan_says_what_would_happen_before_anything_does(
     said = text(page)
     for words in (
         "Redrive 3 messages",
-        wording("will-be-sent-skipped", 3, 2),
-        wording("the-design-says-log-do-not-retry", 400, 1),
-        wording("no-longer-open-sent-parked-or", 1),
+        "Will be sent 3 Skipped 2",
+        "The design says: Log, do not retry: fix the request payments-api 400 VALIDATION_ERROR 1",
+        "No longer open: sent, parked or closed 1",
         "50 % of the 600 requests per minute payments-api allows. At most 600.",
-        wording("all-are-within-the", 14),
-        wording("once-within-window"),
-        wording("was-checked-and-matches-the", 1),
-        wording("were-not-checked-against-a", 2),
-        wording("pause-when-failures-exceed", 50),
-        wording("no-later-letter-of-their-keys"),
+        "All are within the deduplication window of 14 days",
+        "Once within window.",
+        "1 was checked and matches the schema of its event. Checked against the design at the time it was "
+        "collected or edited.",
+        "2 were not checked against a schema.",
+        "Pause when failures exceed % Share of the last 50 messages that failed again or were refused.",
+        "No later message with the same key was redriven. The registry doesn't know messages that never failed.",
     ):
         assert words in said.replace("\xa0", " "), words
     assert "second person" not in said
@@ -118,13 +118,13 @@ def test_it_is_begun_once_however_often_the_button_is_pressed(
     first, second = client.post(address, sent), client.post(address, sent)
     job = RedriveJob.objects.get()
     assert first["Location"] == second["Location"] == f"/dead-letters/redrives/{job.pk}/"
-    assert (job.state, job.selector, job.reason) == ("selecting", {"letters": chosen}, wording("the-provider-is-back"))
+    assert (job.state, job.selector, job.reason) == ("selecting", {"letters": chosen}, "The provider is back")
     another = sent | {"idempotency_key": "another", "reason": "The provider\r\nis back"}
     assert client.post(address, another).status_code == 302
-    assert RedriveJob.objects.get(idempotency_key="another").reason == wording("the-provider-is-back")
+    assert RedriveJob.objects.get(idempotency_key="another").reason == "The provider is back"
     gathered(job)
     late = client.post(address, sent | {"idempotency_key": "late"})
-    assert wording("the-redrive-would-now-send", 0, 2) in text(late)
+    assert "The redrive would now send 0 messages, but you confirmed 2." in text(late)
 
 
 def test_what_was_typed_stays_and_each_refusal_stands_at_its_field(
@@ -134,14 +134,14 @@ def test_what_was_typed_stays_and_each_refusal_stands_at_its_field(
     client = browse(oncall)
     sent = form(client.get(plan_of(source))) | {"act": "send", "rate_per_minute": "601", "reason": "Back"}
     fast = client.post(plan_of(source), sent)
-    assert (fast.status_code, wording("is-out-of-range-write-to", 1, 600) in text(fast)) == (422, True)
+    assert (fast.status_code, "Is out of range. Write 1 to 600 messages per minute." in text(fast)) == (422, True)
     assert (form(fast)["rate_per_minute"], form(fast)["reason"]) == ("601", "Back")
     lines = client.post(plan_of(source), sent | {"rate_per_minute": "x", "reason": "Back\nby hand"})
     assert form(lines)["reason"] == "Back\nby hand"
     silent = client.post(plan_of(source), sent | {"rate_per_minute": "6", "reason": " ", "stop_percent": "x"})
     assert silent.status_code == 400
-    assert wording("is-not-a-percentage-write-to", 1, 100) in text(silent)
-    assert wording("is-missing-write-a-few-words") in text(silent)
+    assert "Is not a percentage. Write 1 to 100 per cent." in text(silent)
+    assert "Is missing. Write a few words." in text(silent)
     assert (form(silent)["stop_percent"], form(silent)["idempotency_key"]) == ("x", sent["idempotency_key"])
     assert RedriveJob.objects.count() == 0
 
@@ -149,7 +149,7 @@ def test_what_was_typed_stays_and_each_refusal_stands_at_its_field(
 def test_another_rate_takes_another_time(source: DeadLetterSource, browse: Browse, oncall: Person) -> None:
     letters.letter(source)
     slow = browse(oncall).post(plan_of(source), {"act": "look", "rate_per_minute": "1"})
-    assert wording("estimated-time-minute-max-per", 1, 1) in text(slow).replace("\xa0", " ")
+    assert "Estimated time 1 minute Max per minute 1" in text(slow).replace("\xa0", " ")
 
 
 def test_do_not_retry_is_overridden_with_a_reason_that_is_seen_in_a_new_plan_first(
@@ -158,10 +158,10 @@ def test_do_not_retry_is_overridden_with_a_reason_that_is_seen_in_a_new_plan_fir
     letters.letter(source, message=UNPROCESSABLE)
     client = browse(oncall)
     page = client.get(plan_of(source))
-    assert wording("the-design-says-to-retry-none") in text(page)
+    assert "The design says not to retry these." in text(page)
     sent = form(page) | {"act": "send", "reason": "Mended", "override_reason": "The rule was wrong"}
     seen = client.post(plan_of(source), sent)
-    assert wording("the-redrive-would-now-send-message", 1, 0) in text(seen)
+    assert "The redrive would now send 1 message, but you confirmed 0." in text(seen)
     assert "Redrive 1 message" in text(seen)
     client.post(plan_of(source), form(seen) | {"act": "send"})
     assert RedriveJob.objects.get().override_reason == "The rule was wrong"
@@ -190,20 +190,20 @@ def test_a_critical_one_waits_for_the_second_who_is_told_where_they_look(
     letters.letter(critical)
     client = browse(oncall)
     page = client.get(plan_of(critical))
-    assert wording("a-second-person-agrees-first") in text(page)
+    assert "Needs approval by a second person: Orders to payments is critical. Zoe Zimmer can approve it." in text(page)
     client.post(plan_of(critical), form(page) | {"act": "send", "reason": "Back"})
     job = gathered(RedriveJob.objects.get())
     address = reverse("redrive", args=[job.pk])
     own = client.get(address)
-    assert wording("zoe-zimmer-may-for-example") in text(own)
+    assert "Zoe Zimmer can approve it." in text(own)
     assert 'value="approve"' not in own.content.decode()
     refused = client.post(address, {"act": "approve"})
-    assert (refused.status_code, wording("otto-ops-asked-for-it") in text(refused)) == (403, True)
+    assert (refused.status_code, "Otto Ops requested it" in text(refused)) == (403, True)
     client = browse(zoe)
-    assert wording("awaiting-your-approval", 1) in text(client.get(reverse("redrives")))
-    assert wording("redrive-message-of-orders-to", 1) in text(client.get("/"))
+    assert "Awaiting your approval 1" in text(client.get(reverse("redrives")))
+    assert "Redrive 1 message of Orders to payments Production Otto Ops: Back" in text(client.get("/"))
     done = client.post(address, {"act": "approve", "note": "Fine"}, follow=True)
-    assert wording("approved-the-first-message-of", 1) in text(done)
+    assert "Approved. The first message of 1 is sent." in text(done)
     job.refresh_from_db()
     assert (job.state, job.approved_by) == ("canary", zoe)
 
@@ -222,7 +222,7 @@ def test_the_second_sees_which_letters_were_edited_by_whom_why_and_what_that_cha
     job = gathered(RedriveJob.objects.get())
     client, address = browse(zoe), reverse("redrive", args=[job.pk])
     page = client.get(address)
-    assert wording("an-edited-letter-is-among-them") in text(page)
+    assert "it contains an edited message. Review the edits" in text(page)
     assert f'href="/dead-letters/letters/{letter.pk}/#edit-{edit.pk}"' in page.content.decode()
     with django_assert_num_queries(10):
         page = client.get(address, {"show": "edited"})
@@ -240,7 +240,7 @@ def test_it_is_paused_resumed_and_cancelled_each_with_what_it_comes_to(
     client, address = browse(oncall), reverse("redrive", args=[job.pk])
     paused = client.post(address, {"act": "pause", "note": "The bank\r\ncalled"}, follow=True)
     assert "Paused. The bank called" in text(paused)
-    assert wording("it-goes-on") in text(client.post(address, {"act": "resume", "note": ""}, follow=True))
+    assert "Resumed." in text(client.post(address, {"act": "resume", "note": ""}, follow=True))
     silent = client.post(address, {"act": "pause", "note": " "}, follow=True)
     assert "Paused. By Otto Ops, without a reason." in text(silent)
     client.post(address, {"act": "resume"})
@@ -261,9 +261,9 @@ def test_a_refusal_and_what_was_typed_stay_until_somebody_goes_on(
     assert "data-refreshes" in client.get(address).content.decode()
     silent = client.post(address, {"act": "cancel", "note": ""})
     assert silent.status_code == 400
-    assert wording("reason-is-missing-write-a-few") in text(silent)
+    assert "“Reason” is missing. Write a few words. Nothing was changed." in text(silent)
     long = client.post(address, {"act": "cancel", "note": f"one\r\n{'x' * 500}"})
-    assert wording("reason-is-longer-than", 500) in text(long)
+    assert "“Reason” is longer than 500 characters. Shorten it." in text(long)
     assert form(long)["note"].split() == ["one", "x" * 500]
     for page in (silent, long):
         body = page.content.decode()
@@ -287,7 +287,7 @@ def test_the_page_asks_itself_again_until_it_ends_and_costs_the_same_with_many(
     part = client.get(
         reverse("redrive", args=[second.pk]), headers={"HX-Request": "true", "HX-Target": "redrive"}
     ).content.decode()
-    assert part.lstrip().startswith('<div id="redrive"')
+    assert re.match(r'\s*<div\s+id="redrive"', part)
     assert "<main" not in part
     assert 'aria-label="' in part
     assert "style=" not in part
@@ -304,12 +304,12 @@ def test_a_finished_one_tells_until_when_letters_may_come_back_and_refreshes_unt
         with django_assert_num_queries(7):
             page = client.get(address)
     until = max(each.letter.moved_at for each in job.items.all()) + timedelta(seconds=600)
-    assert wording("letters-may-still-come-back", until=f"{until:%H:%M}") in text(page).replace(f"{until:%-d %b}, ", "")
+    assert f"Messages may still fail again until {until:%H:%M} UTC" in text(page).replace(f"{until:%-d %b}, ", "")
     assert 'hx-trigger="every 15s"' in page.content.decode()
     for seconds, refreshes in ((630, True), (700, False)):
         DeadLetter.objects.update(moved_at=timezone.now() - timedelta(seconds=seconds))
         page = client.get(address)
-        assert (wording("may-still-come-back") in text(page), "data-refreshes" in page.content.decode()) == (
+        assert ("may still fail again" in text(page), "data-refreshes" in page.content.decode()) == (
             False,
             refreshes,
         )
@@ -348,7 +348,7 @@ def test_a_letter_says_once_that_it_came_back(source: DeadLetterSource, browse: 
     job = gathered(redriving.begun(source, letter, by=oncall))
     lost(job, letter)
     RedriveAttempt.objects.update(state="returned", why="It failed again.")
-    assert wording("sent-it-came-back") in text(browse(oncall).get(reverse("letter", args=[letter.pk])))
+    assert "Sent: It failed again." in text(browse(oncall).get(reverse("letter", args=[letter.pk])))
 
 
 def unknown(source: DeadLetterSource, *, by: Person) -> tuple[RedriveJob, list[DeadLetter]]:
@@ -366,12 +366,12 @@ def test_what_nobody_knows_of_is_settled_by_hand_with_how_one_knows(
 ) -> None:
     job, both = unknown(source, by=oncall)
     client, address = browse(oncall), reverse("redrive", args=[job.pk]) + "?show=uncertain"
-    assert wording("it-is-unknown-whether-messages", 2) in text(client.get(reverse("redrive", args=[job.pk])))
+    assert "It is unknown whether 2 messages were delivered." in text(client.get(reverse("redrive", args=[job.pk])))
     assert text(client.get(address)).count("Mark as delivered") == 2
     came = client.post(address, {"act": "arrived", "letter": both[0].pk, "note": "It is in their log"}, follow=True)
-    assert wording("letter-counts-as-sent", pk=both[0].pk) in text(came)
+    assert f"Message {both[0].pk} counts as sent." in text(came)
     lost_one = client.post(address, {"act": "lost", "letter": both[1].pk, "note": "It is not"}, follow=True)
-    assert wording("letter-waits-to-be-sent-again", pk=both[1].pk) in text(lost_one)
+    assert f"Message {both[1].pk} waits to be sent again." in text(lost_one)
     assert [each.state for each in DeadLetter.objects.order_by("pk")] == ["published", "queued"]
     again = client.post(address, {"act": "lost", "letter": both[1].pk, "note": "x"})
     assert again.status_code == 409
@@ -386,21 +386,21 @@ def test_how_one_knows_stays_in_its_own_form_when_it_is_refused(
     client, address = browse(oncall), reverse("redrive", args=[job.pk])
     asked = {"act": "arrived", "letter": both[1].pk, "note": "x" * 501}
     refused = client.post(address, asked)
-    assert wording("how-do-you-know-is-longer", 500) in text(refused)
-    typed = dict(re.findall(r'<textarea id="([^"]+)"[^>]*>([^<]*)</textarea>', refused.content.decode()))
+    assert "“How do you know?” is longer than 500 characters. Shorten it." in text(refused)
+    typed = dict(re.findall(r'<textarea\s+id="([^"]+)"[^>]*>([^<]*)</textarea>', refused.content.decode()))
     items = {each.letter_id: f"why-{each.pk}" for each in job.items.all()}
     assert typed == {"note": "", items[both[0].pk]: "", items[both[1].pk]: "x" * 501}
     client.post(address, asked | {"note": "It is\nin their log"})
     late = client.post(address, asked | {"note": "It is there"})
-    assert (late.status_code, wording("you-wrote-it-is-there") in text(late)) == (409, True)
-    assert job.items.get(letter=both[1]).note == wording("otto-ops-it-is-in-their")
+    assert (late.status_code, "Your note: It is there" in text(late)) == (409, True)
+    assert job.items.get(letter=both[1]).note == "Otto Ops: It is in their log"
 
 
 def test_the_list_costs_the_same_with_three_and_with_thirty(
     source: DeadLetterSource, browse: Browse, oncall: Person, django_assert_num_queries: Count
 ) -> None:
     client = browse(oncall)
-    assert wording("nothing-was-redriven-yet") in text(client.get(reverse("redrives")))
+    assert "No redrives yet" in text(client.get(reverse("redrives")))
     for size in (3, 30):
         for number in range(RedriveJob.objects.count(), size):
             letters.letter(source)
@@ -417,7 +417,7 @@ def test_an_address_that_chooses_nothing_readable_is_refused_in_words(
 ) -> None:
     page = browse(oncall).get(f"{reverse('redrive-new', args=[source.pk])}?{query}")
     assert page.status_code == 400
-    assert wording("this-request-cannot-be-read") in text(page)
+    assert "Invalid request" in text(page)
 
 
 def arrived(job: RedriveJob) -> None:

@@ -13,7 +13,6 @@ from registry.services.authoring import integrations
 from tests import landscape, letters
 from tests.console.browsing import form, text
 from tests.registry.dead_letters.redrives import redriving
-from tests.wording import wording
 
 TOPIC = "orders.events"
 SLUG = "orders-to-payments"
@@ -64,12 +63,14 @@ def test_brokers_are_named_and_changed_by_administrators(production: Environment
     }
     refused = client.post(reverse("broker-new"), sent)
     assert refused.status_code == 422
-    assert wording("holds-a-password-keep-it-in") in text(refused)
+    assert "Contains a password. Store the password in a variable or file, and enter that under credentials." in text(
+        refused
+    )
     done = client.post(reverse("broker-new"), sent | {"url": "redis://127.0.0.1:1/0"}, follow=True)
     assert "valkey-main in Production is saved." in text(done)
     broker = Broker.objects.get()
     taken = client.post(reverse("broker-new"), sent | {"url": "redis://127.0.0.1:1/0"})
-    assert wording("is-taken-in-production") in text(taken)
+    assert "Already exists in Production." in text(taken)
     changed = {"url": "redis://127.0.0.1:2/0", "credentials": "env:BROKER_MAIN", "kind": "kafka", "slug": "other"}
     client.post(reverse("broker-edit", args=[broker.pk]), changed)
     broker.refresh_from_db()
@@ -87,7 +88,7 @@ def test_a_connection_is_tried_and_says_what_the_operator_would_have_to_add(
     broker = letters.broker(production, url=configured.REDIS_URL)
     client, address = browse(ada), reverse("broker-edit", args=[broker.pk])
     nothing = client.post(address, {"act": "try", "place": "no.such.stream"})
-    assert wording("it-answers") in text(nothing)
+    assert "The broker responds" in text(nothing)
     assert client.post(address, {"act": "try", "place": ""}).status_code == 422
     Broker.objects.update(url="redis://127.0.0.1:1/0")
     silent = client.post(address, {"act": "try", "place": "orders.dead"}).content.decode()
@@ -95,7 +96,7 @@ def test_a_connection_is_tried_and_says_what_the_operator_would_have_to_add(
     settings.BROKER_NETWORKS = ()
     Broker.objects.update(url="redis://127.0.0.1:6379/0")
     refused = client.post(address, {"act": "try", "place": "orders.dead"})
-    assert wording("connections-there-are-not-allowed") in text(refused)
+    assert "Connections there are not allowed: add 127.0.0.1/32:6379 to BROKER_NETWORKS." in text(refused)
     assert Broker.objects.get().url == "redis://127.0.0.1:6379/0"
 
 
@@ -120,23 +121,23 @@ def test_the_tab_shows_what_the_design_proposes_until_it_is_defined(
     client, tab = browse(cora), reverse("integration-dead-letters", args=[SLUG])
     with django_assert_num_queries(10):
         page = client.get(tab)
-    assert wording("dead-production-the-design", TOPIC=TOPIC) in text(page)
+    assert f"{TOPIC} {TOPIC}.dead Production None in the design" in text(page)
     asked = {"topic": TOPIC, "place": f"{TOPIC}.dead", "broker": broker.pk}
     address = reverse("source-new", args=[SLUG], query=asked)
     sent = form(client.get(address))
     assert {name: sent[name] for name in asked} == {name: str(value) for name, value in asked.items()}
     same = client.post(address, sent | {"place": TOPIC, "masked": "card.number\n", "retention_days": "0"})
     assert same.status_code == 422
-    assert wording("is-the-topic-itself-name-the") in text(same)
-    assert wording("is-out-of-range-write-a", 1, "3,650") in text(same)
+    assert "Is the source topic itself. Enter the queue or stream that receives failed messages." in text(same)
+    assert "Is out of range. Write a number from 1 to 3,650." in text(same)
     assert form(same)["masked"].strip() == "card.number"
     done = client.post(address, sent | {"masked": "card.number\ncustomer.email"}, follow=True)
-    assert wording("dead-is-counted-from-now-on", TOPIC=TOPIC) in text(done)
+    assert f"{TOPIC}.dead is counted from now on." in text(done)
     source = DeadLetterSource.objects.get()
     assert (source.mode, source.masked, source.unknown_policy) == ("counts", ["card.number", "customer.email"], "")
     with django_assert_num_queries(10):
         page = client.get(tab)
-    assert wording("what-the-design-proposes") not in text(page)
+    assert "Proposed by the design" not in text(page)
 
 
 def test_a_place_suggests_the_topic_its_name_belongs_to(
@@ -155,22 +156,22 @@ def test_more_than_counting_needs_consent_to_what_it_does_to_the_place(
     client, address = browse(cora), reverse("source-settings", args=[source.pk])
     with django_assert_num_queries(9):
         page = client.get(address)
-    assert wording("letters-are-taken-out-of-the") in text(page)
-    assert wording("copy-leave-the-original") not in text(page)
+    assert "Messages are removed from the queue once they are stored here" in text(page)
+    assert "Copy" not in text(page)
     asked = form(page, "settings") | ACTIVE | {"mode": "consume", "masked": "card.number"}
     silent = client.post(address, asked)
-    said = wording("nothing-was-saved-i-confirm")
+    said = "Nothing was saved. “I confirm this for this source” is missing. Confirm this: Messages are removed"
     assert (silent.status_code, said in text(silent)) == (400, True)
     assert form(silent, "settings") | ACTIVE == asked
     source.refresh_from_db()
     assert (source.mode, source.masked) == ("counts", [])
     done = client.post(address, asked | {"agreed": "consume"}, follow=True)
-    assert wording("is-read-and-kept-so-from", place=source.place) in text(done)
+    assert f"The settings of {source.place} are saved. Reading mode: take over" in text(done)
     source.refresh_from_db()
     assert (source.mode, source.consented_by, source.masked) == ("consume", cora, ["card.number"])
-    assert wording("cora-cole-agreed-to-it") in text(client.get(address))
+    assert "Cora Cole approved it" in text(client.get(address))
     impossible = client.post(address, asked | {"mode": "cursor", "agreed": "cursor"})
-    assert wording("reading-is-not-possible-at") in text(impossible)
+    assert "“Reading” is not possible at RabbitMQ. Choose counts or consume." in text(impossible)
 
 
 def test_no_letter_is_read_with_masks_that_were_typed_and_refused(
@@ -181,7 +182,7 @@ def test_no_letter_is_read_with_masks_that_were_typed_and_refused(
     sent = form(client.get(address), "settings") | ACTIVE | READ | {"masked": "card.number"}
     for wrong in ({"searchable": "card.number"}, {"retention_days": "x"}):
         refused = client.post(address, sent | wrong)
-        assert (refused.status_code, wording("nothing-was-saved-what-is") in text(refused)) == (422, True)
+        assert (refused.status_code, "Nothing was saved. Errors are shown" in text(refused)) == (422, True)
         assert form(refused, "settings") | ACTIVE == sent | wrong
         source.refresh_from_db()
         assert (source.mode, source.masked) == ("counts", [])
@@ -206,10 +207,13 @@ def test_how_letters_are_kept_is_changed_and_refused_beside_the_field(
     source = letters.source(approved, broker, topic=TOPIC)
     client, address = browse(cora), reverse("source-settings", args=[source.pk])
     page = client.get(address)
-    assert wording("the-design-says-send-it-again") in text(page)
+    assert "From the design: send it again with the same id." in text(page)
     sent = form(page, "settings") | {"masked": "card.number", "searchable": "Card.Number\norder.id"}
     refused = client.post(address, sent)
-    assert (refused.status_code, wording("which-is-masked-it-would-be") in text(refused)) == (422, True)
+    assert (refused.status_code, "which is masked. Searchable values are stored unencrypted" in text(refused)) == (
+        422,
+        True,
+    )
     assert form(refused, "settings")["searchable"].split() == ["Card.Number", "order.id"]
     assert client.post(address, sent | {"searchable": "", "retention_days": "x"}).status_code == 422
     client.post(
@@ -228,7 +232,7 @@ def test_who_leads_no_team_of_it_defines_and_changes_nothing(
     DeadLetterSource.objects.update(trouble="Nobody answers there.")
     page = client.get(reverse("integration-dead-letters", args=[SLUG]))
     assert source.place in text(page)
-    assert wording("in-vain-nobody-answers-there") in text(page)
+    assert "Failed Nobody answers there." in text(page)
     assert "Add a source" not in text(page)
     for address in (reverse("source-new", args=[SLUG]), reverse("source-settings", args=[source.pk])):
         assert client.get(address).status_code == 403
@@ -242,6 +246,6 @@ def test_a_design_without_topics_says_so_where_one_would_define_a_source(
 ) -> None:
     integrations.create(name="Bare", slug="bare", document=landscape.document(), by=ann)
     client = browse(ada)
-    assert wording("the-approved-design-names-no") in text(client.get(reverse("source-new", args=["bare"])))
-    assert wording("once-a-design-is-approved") in text(client.get(reverse("integration-dead-letters", args=["bare"])))
+    assert "The approved design has no topics" in text(client.get(reverse("source-new", args=["bare"])))
+    assert "once a design is approved" in text(client.get(reverse("integration-dead-letters", args=["bare"])))
     assert client.get(reverse("source-new", args=["bare"]) + "?broker=%00&topic=%00").status_code == 200

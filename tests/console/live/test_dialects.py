@@ -11,7 +11,6 @@ from registry.dialects import DIALECTS, find
 from registry.models import Environment, Integration, Person, Review, Revision
 from registry.services.authoring import integrations, revisions
 from tests.console.browsing import text
-from tests.wording import wording
 
 PAGE = reverse("dialects", args=["orders-to-payments"])
 
@@ -31,8 +30,8 @@ def test_every_library_is_listed_with_what_it_does_otherwise(by_ann: Client, app
     told = text(page)
     assert all(each.label in told for each in DIALECTS)
     assert "Production: release" in told
-    assert wording("net-http-resilience-at-once") in told
-    assert wording("grpc-service-config-carries") in told
+    assert ".NET (Http.Resilience) At once nothing Retry on statuses, Connect timeout, Read timeout, Rate limit" in told
+    assert "gRPC service config Supports none of these contracts" in told
 
 
 def test_of_two_productions_pages_open_on_the_first(by_ann: Client, approved: Integration) -> None:
@@ -63,8 +62,8 @@ def test_a_draft_is_read_before_anything_of_it_is_served(by_ann: Client, approve
     revisions.save(draft, document, by=ann, if_match=draft.etag)
     served, drafted = by_ann.get(one("dotnet")), by_ann.get(f"{one('dotnet')}?revision=1.1")
     assert "Refused" not in text(served)
-    assert wording("refused-minimum-calls-net", 1, 2, 2) in text(drafted)
-    assert wording("version-as-written", "1.1") in text(drafted)
+    assert "Refused Minimum calls: 1 .NET refuses less than 2: the file contains 2." in text(drafted)
+    assert "version 1.1, as written" in text(drafted)
 
 
 def test_the_environment_is_chosen(by_ann: Client, approved: Integration) -> None:
@@ -87,13 +86,13 @@ def test_an_integration_without_contracts_says_what_belongs_there(
     by_ann: Client, approved: Integration, ann: Person
 ) -> None:
     integrations.create(name="Empty", slug="empty", document={}, by=ann)
-    assert wording("there-is-no-contract-yet") in text(by_ann.get(reverse("dialects", args=["empty"])))
+    assert "There is no contract yet" in text(by_ann.get(reverse("dialects", args=["empty"])))
 
 
 def test_without_environments_there_is_nothing_to_read(by_ann: Client, ann: Person, db: None) -> None:
     integrations.create(name="Alone", slug="alone", document={}, by=ann)
     assert not Environment.objects.exists()
-    assert wording("there-are-no-environments") in text(by_ann.get(reverse("dialects", args=["alone"])))
+    assert "There are no environments" in text(by_ann.get(reverse("dialects", args=["alone"])))
     assert by_ann.get(reverse("dialect", args=["alone", "envoy"])).status_code == 404
 
 
@@ -102,7 +101,7 @@ def test_reviewers_see_what_libraries_make_of_the_text(
 ) -> None:
     client.force_login(cora)
     page = client.get(reverse("review", args=["orders-to-payments"]))
-    assert wording("what-libraries-make-of-it") in text(page)
+    assert "Client library support" in text(page)
     link = f"{reverse('dialects', args=['orders-to-payments'])}?revision={review.version}"
     assert f'href="{link}"' in page.content.decode()
     assert "Kong At once nothing Retry on statuses, Delays, Attempt timeout" in text(client.get(link))

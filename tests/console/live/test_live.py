@@ -1,5 +1,6 @@
 """The live status page and its actions: release, promote, schedule, roll back and override."""
 
+import re
 from datetime import UTC, datetime, timedelta
 from typing import Any
 
@@ -17,7 +18,6 @@ from tests import landscape
 from tests.console.browsing import form, text
 from tests.registry.services.live.test_overrides import PATCH, approve_next
 from tests.states import shared_fixture
-from tests.wording import wording
 
 SLUG = "orders-to-payments"
 LIVE = f"/integrations/{SLUG}/live/"
@@ -73,14 +73,14 @@ def test_each_instance_stands_where_it_says_and_none_is_green_that_is_silent_or_
         "Behind still on 1 for",
         "Refused 2: total_ms is odd",
         "Silent for 4\xa0min , then on 2",
-        wording("unknown-names-no-release"),
-        wording("other-content-reports-with-the", 2, "000000000000"),
+        "Unknown reports no release",
+        "Other content reports 2 with the hash 000000000000…",
         "On release 2",
     ):
         assert " ".join(words.split()) in shown.replace("\xa0", " "), words
     assert page.content.decode().count('class="badge is-good"><svg') - page.content.decode().count("Active") >= 2
     board = browse(mallory).get("/live/").content.decode()
-    for words in ("1 refused", wording("with-other-content", 1), "1 behind", "1 silent", "1 unknown", "1 up to date"):
+    for words in ("1 refused", "1 with other content", "1 behind", "1 silent", "1 unknown", "1 up to date"):
         assert words in board
     assert board.count("1 up to date") == board.count("is-good")
     assert "1 refused" in browse(mallory).get("/live/?show=look").content.decode()
@@ -90,7 +90,7 @@ def test_nobody_who_reports_is_not_green(approved: Integration, browse: Any, ann
     board = browse(ann).get("/live/").content.decode()
     assert "No instances" in board
     assert "is-good" not in board.split('id="board"')[1]
-    assert wording("nothing-wants-a-look") in browse(ann).get("/live/?show=look").content.decode()
+    assert "Nothing needs attention" in browse(ann).get("/live/?show=look").content.decode()
 
 
 def test_calls_of_the_last_hour_are_a_chart_with_words(said: Any, browse: Any, ann: Person) -> None:
@@ -98,7 +98,7 @@ def test_calls_of_the_last_hour_are_a_chart_with_words(said: Any, browse: Any, a
     counted = Counters(calls=120, failures=30)
     said("a", release=1, counters={"payments-api": counted}, breakers={"payments-api": breaker})
     page = browse(ann).get(LIVE).content.decode()
-    assert f'aria-label="{wording("calls-in-the-last-hour", 120, 30, 120)}"' in page
+    assert 'aria-label="120 calls in the last hour, 30 failed; 120 in the busiest minute"' in page
     assert "Breaker open" in page
     assert "style=" not in page.split("<main")[1]
 
@@ -106,7 +106,7 @@ def test_calls_of_the_last_hour_are_a_chart_with_words(said: Any, browse: Any, a
 def test_the_board_alone_is_answered_to_the_board(approved: Integration, browse: Any, ann: Person) -> None:
     for address in (LIVE, "/live/"):
         part = browse(ann).get(address, headers={"HX-Request": "true", "HX-Target": "board"}).content.decode()
-        assert part.lstrip().startswith('<div id="board"')
+        assert re.match(r'\s*<div\s+id="board"', part)
         assert "<main" not in part
 
 
@@ -122,7 +122,7 @@ def test_the_board_costs_the_same_with_one_instance_and_with_sixty(
         said(f"n{number}", release=1)
     with django_assert_num_queries(19):
         page = client.get(LIVE)
-    assert wording("of-most-urgent-first", 50, 61) in text(page)
+    assert "50 of 61, most urgent first." in text(page)
     with django_assert_num_queries(9):
         client.get("/live/")
 
@@ -134,16 +134,16 @@ def test_an_older_release_is_served_again_with_a_reason(
     assert "Roll back…" in client.get(f"{LIVE}releases/?environment=staging").content.decode()
     address = f"{LIVE}roll-back/?environment=staging&to=1"
     page = client.get(address)
-    assert wording("time-limit-for-the-whole-call-s", 9, 10, 11) in text(page)
+    assert "time limit for the whole call 9 s → 10 s +11 %" in text(page)
     sent = form(page, "roll-back")
     assert sent == {"seen": "2", "reason": ""}
     refused = client.post(address, sent)
-    assert (refused.status_code, wording("is-missing-write-a-few-words") in refused.content.decode()) == (400, True)
+    assert (refused.status_code, "Is missing. Write a few words." in refused.content.decode()) == (400, True)
     done = client.post(address, sent | {"reason": "Too fast"}, follow=True)
-    assert wording("staging-serves-again-as", "1.0", 3) in done.content.decode()
+    assert "Staging serves 1.0 again, as release 3." in done.content.decode()
     stale = client.post(address, sent | {"reason": "Too fast"})
     assert stale.status_code == 409
-    assert wording("serves-release-now-you-saw", 3, 2) in text(stale)
+    assert "serves release 3 now; you saw 2" in text(stale)
     assert client.get(f"{LIVE}diff/?environment=staging&to=3").status_code == 200
 
 
@@ -165,7 +165,7 @@ def test_what_is_served_before_is_promoted_now_or_scheduled_and_cancelled(
     made = ScheduledRelease.objects.get()
     assert (made.environment, made.revision, made.due_at.strftime("%Y-%m-%dT%H:%M")) == (later, second, due_at)
     page = client.get(f"{LIVE}?environment=later")
-    assert wording("will-be-served-in-hours", "1.1", 5) in text(page)
+    assert "1.1 will be served in 5 hours" in text(page)
     client.post(f"{LIVE}scheduled/{made.pk}/cancel/")
     made.refresh_from_db()
     assert made.state == "cancelled"
@@ -186,14 +186,12 @@ def test_somebody_on_call_overrides_from_the_page_and_it_is_shown_everywhere(
     assert wrong.status_code == 400
     kept = form(wrong)
     assert (kept["retry.max_retries"], kept["rate_limit.requests_per_minute"]) == ("many", "1")
-    assert (
-        wording("is-not-a-whole-number-2") in wrong.content.decode() or wording("is-missing") in wrong.content.decode()
-    )
+    assert "Is not a whole number." in wrong.content.decode() or "Is missing." in wrong.content.decode()
     beyond = client.post(address, sent | {"retry.max_retries": "11", "reason": "x"})
     assert "Is more than 10. Write 10 or less." in beyond.content.decode()
     asked = {"retry.max_retries": "0", "circuit_breaker.forced": "open", "reason": "The bank is down"}
     done = client.post(address, sent | asked, follow=True)
-    assert wording("production-is-overridden-until") in done.content.decode()
+    assert "Production is overridden until" in done.content.decode()
     override = Override.objects.get()
     assert override.patch == PATCH
     for shown in (f"/integrations/{SLUG}/", "/integrations/", LIVE, "/live/"):
@@ -203,14 +201,14 @@ def test_somebody_on_call_overrides_from_the_page_and_it_is_shown_everywhere(
     assert again.status_code == 409
     page = client.get(f"{LIVE}overrides/{override.pk}/")
     assert "is forced open" in text(page)
-    assert wording("calls-to-the-provider-at-worst") in text(page)
+    assert "calls to the provider at worst" in text(page)
     client.post(f"{LIVE}overrides/{override.pk}/", {"act": "end", "note": "Back"})
     override.refresh_from_db()
     assert override.end_note == "Back"
     assert client.post(f"{LIVE}overrides/{override.pk}/", {"act": "review"}).status_code == 409
-    assert wording("wants-to-be-looked-at") in text(browse(zoe).get(LIVE))
+    assert "needs review by someone else" in text(browse(zoe).get(LIVE))
     done = browse(zoe).post(f"{LIVE}overrides/{override.pk}/", {"act": "review", "note": "Fine"}, follow=True)
-    assert wording("you-looked-at-it") in text(done)
+    assert "Override reviewed" in text(done)
 
 
 @pytest.mark.parametrize(
@@ -247,9 +245,9 @@ def test_a_release_says_how_it_differs_from_the_one_before(
     assert "10 s" in text(first)
     assert "9 s" in text(first)
     forced = text(client.get(reverse("releases-diff", args=[SLUG]) + "?environment=production&to=3&view=side"))
-    assert wording("payments-api-is-kept-open") in forced
+    assert "payments-api : is forced open" in forced
     back = text(client.get(reverse("releases-diff", args=[SLUG]) + "?environment=production&from=3&to=2"))
-    assert wording("was-kept-open-decides-by") in back
+    assert "no longer forced open" in back
     assert releases.in_force(approved, production) is not None
 
 
@@ -267,12 +265,12 @@ def test_an_administrator_says_how_an_environment_is_released(approved: Integrat
     sent = form(client.get(address))
     staging = Environment.objects.get(slug="staging")
     done = client.post(address, sent | {"promoted_from": str(staging.pk)}, follow=True)
-    assert wording("released-by-promoting-from") in text(done)
+    assert "released by promotion from Staging" in text(done)
     assert form(client.get(address))["promoted_from"] == str(staging.pk)
     circle = client.post(
         "/environments/staging/edit/",
         form(client.get("/environments/staging/edit/"))
         | {"promoted_from": str(Environment.objects.get(slug="production").pk)},
     )
-    assert wording("is-served-by-promoting-from") in circle.content.decode()
-    assert wording("by-promoting-from-staging") in text(client.get("/environments/"))
+    assert "Is promoted from this one" in circle.content.decode()
+    assert "By promotion from Staging" in text(client.get("/environments/"))

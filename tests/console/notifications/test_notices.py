@@ -9,7 +9,7 @@ from django.utils import timezone
 
 from registry.models import ApprovalRule, Delegation, Delivery, Notice, Person, Review, Webhook
 from registry.services.notifications import webhooks
-from tests.wording import wording
+from tests.console.browsing import markup
 
 WEBHOOK = {"name": "Chat", "url": "https://hooks.example.com/registry", "kinds": ["review.signed"], "is_active": "on"}
 
@@ -37,7 +37,7 @@ def test_a_notice_leads_to_what_it_is_about_and_is_marked_as_read(
     review: Review, by_cora: Client, paul: Person
 ) -> None:
     shown = page(by_cora.get("/notices/"))
-    assert wording("to-sign-orders-to-payments", "0.1") in shown
+    assert "To sign: Orders to payments 0.1" in shown
     mine = Notice.objects.get(person__username="cora")
     assert f'href="/notices/{mine.pk}/"' in shown
     assert "1<span" in page(by_cora.get("/notices/count/"))
@@ -87,20 +87,20 @@ def away(to: Person, **given: str) -> dict[str, str]:
 def test_somebody_signs_while_one_is_away(by_cora: Client, cora: Person, mia: Person) -> None:
     answer = by_cora.post("/account/away/", away(mia), follow=True)
     last_day = timezone.now() + timedelta(days=6)
-    assert f"{wording('mia-marsh-signs-for-you')} {last_day:%d %B %Y}." in page(answer)
+    assert f"Mia Marsh can sign for you until {last_day:%d %B %Y}." in page(answer)
     assert f">{last_day:%-d %b %Y}</time>: On leave" in page(answer)
     given = Delegation.objects.get()
     assert (given.holder, given.delegate, given.reason) == (cora, mia, "On leave")
     assert given.ends_at.date() == timezone.now().date() + timedelta(days=7)
     ended = by_cora.post(f"/account/away/{given.pk}/end/", follow=True)
-    assert wording("mia-marsh-signs-no-more-for") in page(ended)
+    assert "Mia Marsh no longer signs for Cora Cole." in page(ended)
 
 
 @pytest.mark.parametrize(
     ("given", "words"),
     [
-        ({"away-ends_on": "2020-01-01"}, wording("is-not-after-the-start")),
-        ({"away-ends_on": "2999-01-01"}, wording("is-more-than-three-months-away")),
+        ({"away-ends_on": "2020-01-01"}, "Is not after the start"),
+        ({"away-ends_on": "2999-01-01"}, "Is more than three months away"),
         ({"away-ends_on": "soon"}, "Enter a valid date"),
         ({"away-delegate": "x"}, "Select a valid choice"),
         ({"away-reason": ""}, "This field is required"),
@@ -140,7 +140,7 @@ def test_an_administrator_makes_and_changes_a_rule_that_everybody_reads(
     assert (rule.within, rule.minimums) == (["monitoring"], {"author": 1, "platform": 1, "approver": 1})
     by_ada.post(f"/approval-rules/{rule.pk}/", RULE | MINIMUMS | {"approver": "2"})
     client.force_login(cora)
-    shown = page(client.get("/approval-rules/"))
+    shown = markup(client.get("/approval-rules/"))
     assert "Small changes" in shown
     assert "2 × Approver" in shown
     assert "New rule" not in shown
@@ -152,7 +152,7 @@ def test_an_administrator_makes_and_changes_a_rule_that_everybody_reads(
     [
         ({"author": "0"}, "Must be one"),
         ({"approver": "9"}, "less than or equal to 5"),
-        ({"weight": "x"}, wording("enter-a-whole-number")),
+        ({"weight": "x"}, "Enter a whole number"),
         ({"within": ["nothing"]}, "Select a valid choice"),
         ({"name": " "}, "This field is required"),
     ],

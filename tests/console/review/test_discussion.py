@@ -14,7 +14,7 @@ from registry.services.accounts import delegations
 from registry.services.authoring import revisions
 from registry.services.review import approvals, reviews, submitting, threads
 from tests import landscape
-from tests.wording import wording
+from tests.console.browsing import markup
 
 WHERE = "/integrations/orders-to-payments/review/"
 RETRIES = "contracts[payments-api].policy.retry.max_retries"
@@ -50,8 +50,8 @@ def test_a_thread_on_a_field_is_begun_answered_and_settled(by_cora: Client, revi
     thread = Thread.objects.get()
     assert begun["Location"] == f"{WHERE}#thread-{thread.pk}"
     shown = page(by_cora.get(WHERE))
-    assert wording("contracts-payments-api-policy") in shown
-    assert wording("the-last-signature-waits-until") in shown
+    assert "Contracts › payments-api › Policy › Retry › Max retries" in shown
+    assert "Approval is blocked until every comment is resolved." in shown
     by_ann = as_person(ann)
     assert "Settle</button>" not in page(by_ann.get(WHERE))
     by_ann.post(f"/integrations/orders-to-payments/threads/{thread.pk}/", {"text": "It is a pilot."})
@@ -68,10 +68,10 @@ def test_a_proposed_value_is_read_as_its_field_reads_it_and_taken_with_one_click
     comment = Comment.objects.get()
     assert (comment.proposes, comment.proposal) == (True, 1)
     by_ann = as_person(ann)
-    shown = page(by_ann.get(WHERE))
+    shown = markup(by_ann.get(WHERE))
     assert "<del>2</del> → <ins>1</ins>" in shown
     taken = by_ann.post(f"/integrations/orders-to-payments/proposals/{comment.pk}/", {"take": "1"}, follow=True)
-    assert wording("a-new-round-is-open-with") in page(taken)
+    assert "A new review round has started" in page(taken)
     following = Review.objects.open().get()
     assert (following.round, following.record.contracts[0].policy.retry.max_retries) == (2, 1)
     assert "Accepted by Ann Archer" in page(by_ann.get(WHERE))
@@ -85,13 +85,13 @@ def test_a_list_is_proposed_as_it_is_typed(by_cora: Client, review: Review) -> N
 @pytest.mark.parametrize(
     ("given", "words"),
     [
-        ({"propose": "on", "value": "many"}, wording("the-proposal-is-not-a-whole")),
+        ({"propose": "on", "value": "many"}, "The proposal is not a whole number"),
         ({"propose": "on", "value": "99"}, "The proposal is more than 10"),
-        ({"propose": "on", "value": "2"}, wording("is-what-the-field-says-already")),
-        ({"propose": "on", "path": "contracts", "value": "x"}, wording("proposed-on-a-single-field")),
-        ({"propose": "on", "path": "nonsense", "value": "x"}, wording("proposed-on-a-single-field")),
-        ({"path": "nonsense"}, wording("is-no-place-in-this-record")),
-        ({"text": "  "}, wording("the-text-is-missing")),
+        ({"propose": "on", "value": "2"}, "is the current value"),
+        ({"propose": "on", "path": "contracts", "value": "x"}, "proposed for a single field"),
+        ({"propose": "on", "path": "nonsense", "value": "x"}, "proposed for a single field"),
+        ({"path": "nonsense"}, "is not a field of this record"),
+        ({"text": "  "}, "The text is missing"),
         ({"text": "a\x00b"}, "cannot be displayed"),
     ],
 )
@@ -144,11 +144,11 @@ def next_round(review: Review, ann: Person) -> Review:
 
 def test_what_changed_since_one_looked_can_be_shown_alone(by_cora: Client, review: Review, ann: Person) -> None:
     assert "since your last visit" not in page(by_cora.get(WHERE))
-    assert wording("nothing-changed-since-you") in page(by_cora.get(WHERE))
+    assert "No changes since your last visit" in page(by_cora.get(WHERE))
     next_round(review, ann)
     threads.open_thread(review.revision, path="sla", text="See?", by=ann)
     alone = page(by_cora.get(f"{WHERE}?since=seen"))
-    assert wording("only-what-changed-since-you") in alone
+    assert "Showing changes since your last visit" in alone
     assert "Changes since 0.1" in alone
     assert Visit.objects.get().review.round == 2
 
@@ -156,8 +156,8 @@ def test_what_changed_since_one_looked_can_be_shown_alone(by_cora: Client, revie
 def test_new_comments_are_marked_until_one_looked(by_cora: Client, review: Review, ann: Person) -> None:
     by_cora.get(WHERE)
     threads.open_thread(review.revision, path="sla", text="See?", by=ann)
-    assert wording("new-comment-since-your-last", 1) in page(by_cora.get(WHERE))
-    assert wording("nothing-changed-since-you") in page(by_cora.get(WHERE))
+    assert "1 new comment since your last visit" in page(by_cora.get(WHERE))
+    assert "No changes since your last visit" in page(by_cora.get(WHERE))
 
 
 # --- signatures -----------------------------------------------------------------------------------------------------
@@ -168,7 +168,7 @@ def test_an_untouched_roles_signature_is_carried_over_with_the_password(
 ) -> None:
     sign(review, "consumer_lead", "provider_lead")
     second = next_round(review, ann)
-    assert wording("carry-my-signature-over") in page(by_cora.get(WHERE))
+    assert "Carry my signature over" in page(by_cora.get(WHERE))
     given = {"review": str(second.pk), "seen": second.content_hash}
     where = "/integrations/orders-to-payments/review/carry/consumer_lead/"
     assert 'name="password"' in page(by_cora.get(where))
@@ -176,7 +176,7 @@ def test_an_untouched_roles_signature_is_carried_over_with_the_password(
         assert by_cora.post(where, given | password).status_code == 403
     assert not SignOff.objects.filter(review=second).exists()
     answer = by_cora.post(where, given | {"password": "cora"}, follow=True)
-    assert wording("stands-for-this-round-too") in page(answer)
+    assert "also applies to this round" in page(answer)
     assert "carried over" in page(answer)
     assert SignOff.objects.filter(review=second).get().carried_from is not None
 
@@ -210,7 +210,7 @@ def test_a_delegates_page_says_in_whose_place(review: Review, cora: Person, mia:
     shown = page(as_person(mia).get(WHERE))
     assert "on behalf of <strong>Cora Cole</strong>" in shown
     reviews.sign(review, role="consumer_lead", by=mia, password="mia", seen_hash=review.content_hash)
-    assert wording("for-cora-cole-cora-who-is") in page(as_person(cora).get(WHERE))
+    assert "For Cora Cole (cora), who is away until" in page(as_person(cora).get(WHERE))
 
 
 def test_the_fields_under_discussion_can_be_linked_to(by_cora: Client, review: Review) -> None:

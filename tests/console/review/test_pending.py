@@ -9,7 +9,7 @@ from registry.models import Comment, Notice, PendingComment, Person, Review, Rev
 from registry.services.authoring import integrations, revisions
 from registry.services.review import reviews, submitting, threads
 from tests import landscape
-from tests.console.browsing import form_in, text
+from tests.console.browsing import form_in, markup, text
 
 BASE = "/integrations/orders-to-payments"
 WHERE, THREADS, COMMENTS = f"{BASE}/review/", f"{BASE}/threads/", f"{BASE}/comments/"
@@ -112,7 +112,7 @@ def test_signing_in_place_leads_to_what_is_to_be_signed_next(
     client = browser(cora)
 
     def signed_on_the_page(integration: str) -> Any:
-        page = client.get(f"/integrations/{integration}/review/").content.decode()
+        page = markup(client.get(f"/integrations/{integration}/review/"))
         address, _, controls = page.split('id="sign"')[1].partition('action="')[2].partition('">')
         given = form_in(controls.split("</form>")[0]) | {"password": cora.username}
         return client.post(address, given, follow=True)

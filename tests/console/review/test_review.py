@@ -14,8 +14,7 @@ from registry.models import Integration, Person, Release, Review, Revision, Sign
 from registry.services.authoring import integrations, revisions
 from registry.services.review import reviews, submitting, threads
 from tests import landscape
-from tests.console.browsing import form, text
-from tests.wording import wording
+from tests.console.browsing import form, markup, text
 
 BASE = "/integrations/orders-to-payments"
 SUBMIT, REVIEW = f"{BASE}/submit/", f"{BASE}/review/"
@@ -56,7 +55,7 @@ def test_the_submit_page_says_who_will_have_to_sign(
     with django_assert_num_queries(13):
         page = browser.get(SUBMIT)
     assert page.status_code == 200
-    seats = text(page).split(wording("who-will-have-to-sign"))[1]
+    seats = text(page).split("Required signatures ")[1]
     assert seats.startswith(
         "Author You, Ann Archer Consumer team lead Cora Cole Provider team lead Paul Pratt "
         "Platform/infra Ivy Ives Approver Zoe Zimmer Submit for review"
@@ -64,14 +63,14 @@ def test_the_submit_page_says_who_will_have_to_sign(
 
 
 def test_a_role_nobody_can_sign_is_named_before_submission(as_: As, draft: Revision, ann: Person) -> None:
-    assert wording("approver-nobody-can-sign-this") in text(as_(ann).get(SUBMIT))
+    assert "Approver No one can sign this yet. Every approver has edited it" in text(as_(ann).get(SUBMIT))
 
 
 def test_submitting_freezes_the_draft_and_leads_to_the_review(as_: As, draft: Revision, ann: Person) -> None:
     browser = as_(ann)
     answer = browser.post(SUBMIT, form(browser.get(SUBMIT)) | {"change_note": "First version"}, follow=True)
     assert answer.redirect_chain == [(REVIEW, 302)]
-    assert wording("submitted-waiting-for-signatures-cora") in text(answer)
+    assert "Submitted. Waiting for signatures: Cora Cole, Paul Pratt, Ivy Ives" in text(answer)
     assert Revision.objects.get(pk=draft.pk).state == "in_review"
 
 
@@ -103,7 +102,7 @@ def test_each_warning_asks_for_a_justification_that_reviewers_read(
     assert len(asked) == 1
     refused = browser.post(SUBMIT, form(page) | {"change_note": "First"})
     assert refused.status_code == 422
-    assert wording("a-justification-is-missing") in text(refused)
+    assert "A justification is missing." in text(refused)
     assert form(refused)["change_note"] == "First"
     browser.post(SUBMIT, form(refused) | {asked[0]: "The network is closed."})
     assert "The network is closed." in text(as_(cora).get(REVIEW))
@@ -113,7 +112,7 @@ def test_a_missing_note_is_asked_for(as_: As, draft: Revision, ann: Person) -> N
     browser = as_(ann)
     refused = browser.post(SUBMIT, form(browser.get(SUBMIT)) | {"change_note": "  "})
     assert refused.status_code == 422
-    assert wording("the-note-is-missing-write-a") in text(refused)
+    assert "The note is missing. Write a few words." in text(refused)
 
 
 def test_a_draft_saved_meanwhile_is_not_submitted_unread(as_: As, draft: Revision, ann: Person) -> None:
@@ -123,7 +122,7 @@ def test_a_draft_saved_meanwhile_is_not_submitted_unread(as_: As, draft: Revisio
     stale = browser.post(SUBMIT, typed)
     assert stale.status_code == 409
     assert form(stale)["change_note"] == "First"
-    assert wording("saved-again-since-you-opened") in text(stale)
+    assert "has changed since you opened this page" in text(stale)
     assert browser.post(SUBMIT, form(stale)).status_code == 302
 
 
@@ -174,7 +173,7 @@ def test_each_person_is_offered_the_role_they_hold(
 def test_mallory_reads_a_review_and_can_do_nothing_to_it(as_: As, review: Review, mallory: Person, zoe: Person) -> None:
     browser = as_(mallory)
     page = text(browser.get(REVIEW))
-    assert wording("only-an-approver-signs-this") in page
+    assert "Only approvers can sign this." in page
     assert "Request changes" not in page
     assert "Withdraw" not in page
     for act in ("request-changes", "withdraw"):
@@ -198,10 +197,10 @@ def test_changes_are_requested_with_a_comment(as_: As, review: Review, cora: Per
     asked = {"act": "request-changes", "review": str(review.pk)}
     refused = browser.post(REVIEW, asked | {"words": " "})
     assert refused.status_code == 422
-    assert wording("the-comment-is-missing-write-a") in text(refused)
+    assert "The comment is missing. Write a few words." in text(refused)
     assert browser.post(REVIEW, asked | {"words": "Fewer retries, please."}).status_code == 302
     page = text(as_(ann).get(REVIEW))
-    assert wording("changes-requested-by-cora-cole") in page
+    assert "Changes requested by Cora Cole" in page
     assert "Fewer retries, please." in page
     assert "Void: Changes requested by Cora Cole" in page
 
@@ -212,7 +211,7 @@ def test_the_author_withdraws_with_a_reason(as_: As, review: Review, ann: Person
     assert Review.objects.get(pk=review.pk).state == "withdrawn"
     late = browser.post(REVIEW, {"act": "withdraw", "words": "Again.", "review": str(review.pk)})
     assert late.status_code == 409
-    assert wording("this-review-has-ended-2") in text(late)
+    assert "This review has ended" in text(late)
 
 
 @pytest.mark.parametrize(
@@ -249,11 +248,11 @@ def test_the_full_document_is_the_text_of_the_round_not_what_was_written_since(
     changed(draft, "overview", landscape.document()["overview"] | {"purpose": "Something else."}, by=ann)
     browser = as_(ann)
     link = f'{BASE}/?revision={review.version}">Full document</a>'
-    assert link in browser.get(REVIEW).content.decode()
+    assert link in markup(browser.get(REVIEW))
     page = browser.get(f"{BASE}/?revision={review.version}")
     assert "Take the customer's money once" in text(page)
     assert "Something else." not in text(page)
-    assert wording("this-is-as-it-was-reviewed", "0.1", "0.2") in text(page)
+    assert "This is 0.1 as it was reviewed. It was not approved; 0.2 is based on it." in text(page)
     assert review.content_hash in text(page)
     assert "Void: Withdrawn by Ann Archer: Again, better" in text(page)
     assert "Something else." in text(browser.get(f"{BASE}/?revision=0.2"))
@@ -269,9 +268,9 @@ def test_a_new_round_shows_the_void_signatures_of_those_before_and_why_one_signs
     fresh = changed(draft, "sla", {"rto": "PT2H"}, by=ann)
     submitting.submit(fresh, by=ann, if_match=fresh.etag, change_note="Second try")
     page = text(as_(paul).get(REVIEW))
-    assert wording("you-signed-an-earlier-round-2") in page
+    assert "You signed an earlier round. Since then Service levels changed, which your role covers." in page
     assert page.count("Round 1. Void: Withdrawn by Ann Archer: Again, better") == 2
-    assert wording("you-signed-an-earlier-round") not in text(as_(cora).get(REVIEW))
+    assert "You signed an earlier round" not in text(as_(cora).get(REVIEW))
 
 
 def test_changes_are_shown_against_the_revision_in_force(
@@ -284,8 +283,8 @@ def test_changes_are_shown_against_the_revision_in_force(
     submitting.submit(draft, by=ann, if_match=draft.etag, change_note="One retry less")
     page = text(as_(cora).get(REVIEW))
     assert "Changes since 1.0 1" in page
-    assert wording("calls-to-the-provider-at-worst-2", 3, 2) in page
-    assert wording("effects-on-other-integrations", 0) in page
+    assert "calls to the provider at worst 3 → 2" in page
+    assert "Effects on other integrations 0 No effects on other integrations found" in page
 
 
 def test_the_review_and_the_author_read_what_a_change_comes_to_elsewhere(
@@ -319,7 +318,10 @@ def test_five_people_sign_and_the_last_signature_serves_it(
         browser = as_(person)
         page = browser.get(sign_url(role), {"seen": review.content_hash})
         last = role == "approver"
-        assert (wording("this-is-the-last-signature-is", "1.0") in text(page)) == last
+        assert (
+            "This is the last signature. 1.0 is approved and served in Local, Staging and Production immediately."
+            in text(page)
+        ) == last
         answer = browser.post(sign_url(role), form(page) | {"password": person.username}, follow=True)
         assert answer.redirect_chain == [(f"{REVIEW}?signed={role}", 302)]
     assert "Approved as 1.0" in text(answer)
@@ -329,9 +331,9 @@ def test_five_people_sign_and_the_last_signature_serves_it(
 
 def test_the_sign_page_says_what_is_signed(as_: As, review: Review, cora: Person) -> None:
     page = text(as_(cora).get(sign_url("consumer_lead")))
-    assert wording("my-team-accepts-the-consumers") in page
+    assert "My team accepts the consumer's obligations" in page
     assert review.content_hash in page
-    assert wording("after-you-signatures-are-still", 4) in page
+    assert "After you, 4 signatures are still missing before it is approved." in page
 
 
 def test_a_wrong_password_signs_nothing(as_: As, review: Review, cora: Person) -> None:
@@ -340,7 +342,7 @@ def test_a_wrong_password_signs_nothing(as_: As, review: Review, cora: Person) -
     for password in ("wrong", "", "\x00"):
         refused = browser.post(sign_url("consumer_lead"), typed | {"password": password})
         assert refused.status_code == 403
-        assert wording("that-password-is-not-yours") in text(refused)
+        assert "Wrong password." in text(refused)
     assert not SignOff.objects.exists()
 
 
@@ -370,7 +372,7 @@ def test_another_round_of_the_same_text_is_not_signed_unread(
     assert again.content_hash == review.content_hash
     answer = browser.post(sign_url("consumer_lead"), typed)
     assert answer.status_code == 409
-    assert wording("this-review-has-ended") in text(answer)
+    assert "This review has ended: withdrawn by Ann Archer" in text(answer)
     assert not SignOff.objects.exists()
 
 
@@ -380,7 +382,7 @@ def test_a_review_that_ended_meanwhile_is_not_signed(as_: As, review: Review, an
     reviews.withdraw(review, by=ann, reason="Better")
     answer = browser.post(sign_url("consumer_lead"), typed)
     assert answer.status_code == 409
-    assert wording("this-review-has-ended") in text(answer)
+    assert "This review has ended: withdrawn by Ann Archer" in text(answer)
 
 
 def test_nobody_signs_twice(as_: As, review: Review, cora: Person, sign: Signs) -> None:

@@ -9,7 +9,7 @@ from django.test import Client
 
 from registry.models import Integration, Person, Release, Review
 from registry.services.review import evidence
-from tests.wording import wording
+from tests.console.browsing import markup
 
 
 @pytest.fixture
@@ -26,9 +26,9 @@ def test_the_page_says_who_signed_what(
     with django_assert_num_queries(7):
         page = by_mallory.get(f"/verify/{digest}/").content.decode()
     for words in (
-        wording("everything-is-as-it-was-signed"),
+        "Unchanged since it was signed.",
         "Zoe Zimmer",
-        wording("i-approve-this-design-record"),
+        "I approve this design record as a whole",
         "In force",
     ):
         assert words in page
@@ -39,22 +39,22 @@ def test_an_etag_leads_to_the_page_of_its_text(by_mallory: Client, approved: Int
     release = Release.objects.filter(environment__slug="production").get()
     answer = by_mallory.get("/verify/", {"hash": form.format(release.number, release.sha256)}, follow=True)
     assert answer.redirect_chain == [(f"/verify/{release.sha256}/", 302)]
-    assert wording("this-is-release-of-orders-to", 1) in answer.content.decode()
+    assert "This is release 1 of Orders to payments in Production." in markup(answer)
 
 
 def test_a_forged_text_is_marked(by_mallory: Client, approved: Integration, without_triggers: Any) -> None:
     without_triggers("UPDATE registry_signoff SET printed_name = 'Somebody Else' WHERE role = 'approver'")
     page = by_mallory.get(f"/verify/{Review.objects.get().content_hash}/").content.decode()
-    assert wording("not-everything-is-as-it-was") in page
-    assert wording("everything-is-as-it-was-signed") not in page
+    assert "Some content differs from what was signed." in page
+    assert "Unchanged since it was signed." not in page
 
 
 @pytest.mark.parametrize(
     ("typed", "words"),
     [
-        ("0" * 64, wording("nothing-was-reviewed-or")),
-        ("nonsense", wording("that-is-no-hash")),
-        ("\x00<b>", wording("that-is-no-hash")),
+        ("0" * 64, "No review or release has"),
+        ("nonsense", "Not a valid hash"),
+        ("\x00<b>", "Not a valid hash"),
     ],
 )
 def test_what_is_not_known_is_said(by_mallory: Client, typed: str, words: str) -> None:

@@ -15,7 +15,6 @@ from tests import landscape
 from tests import letters as made
 from tests.on_call import oncall as oncall
 from tests.states import shared_fixture
-from tests.wording import wording
 
 State = DeadLetter.State
 
@@ -57,7 +56,7 @@ def test_an_act_needs_a_reason_a_right_and_a_letter_it_fits(
         actions.park(source, [letter.pk], why="Because", by=mallory)
     with pytest.raises(Invalid, match="why: is missing"):
         actions.park(source, [letter.pk], why=" ", by=oncall)
-    with pytest.raises(Conflict, match=wording.pattern("none-of-them-is-parked-or")):
+    with pytest.raises(Conflict, match="None of them is parked or archived"):
         actions.reopen(source, [letter.pk], why="Because", by=oncall)
     other = made.source(source.integration, source.broker)
     with pytest.raises(Conflict):
@@ -89,7 +88,7 @@ def test_letters_of_a_critical_integration_are_discarded_by_two(
     source.integration.refresh_from_db()
     cora.groups.add(landscape.group_of("on-call"))
     letter = made.letter(source)
-    with pytest.raises(Conflict, match=wording.pattern("two-people-discard-these-2")):
+    with pytest.raises(Conflict, match="Discarding these messages requires two people: Orders to payments is critical"):
         actions.discard(source, [letter.pk], why="Test orders", by=oncall)
     actions.archive(source, [letter.pk], why="Test orders", by=oncall)
     with pytest.raises(Conflict, match="two people"):
@@ -109,12 +108,12 @@ def test_many_are_two_peoples_to_discard_in_however_many_portions(
     ):
         actions.discard(source, keys[2:4], why="Test orders", by=oncall)
     actions.archive(source, keys[3:4], why="Test orders", by=oncall)
-    with pytest.raises(Conflict, match=wording.pattern("two-people-discard-these")):
+    with pytest.raises(Conflict, match="Discarding these messages requires two people"):
         actions.discard(source, keys[2:4], why="Test orders", by=oncall)
     actions.archive(source, keys[4:7], why="Test orders", by=cora)
     assert actions.discard(source, keys[4:7], why="Seen, they are", by=oncall) == 3
     assert actions.discard(source, keys[2:3], why="The third", by=oncall) == 1, "what two discarded is nobody's alone"
-    with pytest.raises(Conflict, match=wording.pattern("two-people-discard-these")):
+    with pytest.raises(Conflict, match="Discarding these messages requires two people"):
         actions.discard(source, keys[7:], why="The fourth", by=oncall)
     other = made.source(source.integration, source.broker, by=oncall)
     assert actions.discard(other, [made.letter(other).pk], why="Elsewhere", by=oncall) == 1

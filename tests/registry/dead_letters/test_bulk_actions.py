@@ -13,7 +13,6 @@ from tests import landscape
 from tests import letters as made
 from tests.on_call import oncall as oncall
 from tests.states import shared_fixture
-from tests.wording import wording
 
 State = DeadLetter.State
 
@@ -86,7 +85,7 @@ def test_what_came_after_it_was_looked_at_stays_as_it_is(source: DeadLetterSourc
     fresh = look(source, "park", oncall)
     assert bulk_actions.sweep(fresh, planned.seen, why="Because", by=oncall).done == 1
     assert states(source) == ["parked", "parked", "open"]
-    with pytest.raises(Conflict, match=wording.pattern("none-of-them-is-left")):
+    with pytest.raises(Conflict, match="None of the selected messages"):
         bulk_actions.sweep(fresh, planned.seen, why="Because", by=oncall)
     with pytest.raises(Conflict):
         bulk_actions.sweep(fresh, replace(fresh.seen, count=0), why="Because", by=oncall)
@@ -102,7 +101,7 @@ def test_no_more_than_so_many_are_done_at_once(
     assert (planned.count, planned.is_whole) == (3, False)
     assert do(source, "archive", oncall).done == 2
     again = look(source, "archive", oncall)
-    with pytest.raises(Conflict, match=wording.pattern("none-of-them-is-left")):
+    with pytest.raises(Conflict, match="None of the selected messages"):
         bulk_actions.sweep(again, planned.seen, why="A second click", by=oncall)
     assert states(source) == ["open"] * 3 + ["archived"] * 2
     assert [do(source, "archive", oncall).done for _ in range(2)] == [2, 1]
@@ -116,10 +115,10 @@ def test_many_are_discarded_by_two_and_no_batch_is_too_small_for_that(
     for _ in range(5):
         made.letter(source)
     planned = look(source, "discard", oncall)
-    assert (planned.count, planned.second_because) == (0, wording("there-are-more-than", 3))
-    with pytest.raises(Conflict, match=wording.pattern("none-of-them-is-left")):
+    assert (planned.count, planned.second_because) == (0, "there are more than 3")
+    with pytest.raises(Conflict, match="None of the selected messages"):
         bulk_actions.sweep(planned, replace(planned.seen, count=5), why="Because", by=oncall)
-    with pytest.raises(Conflict, match=wording.pattern("two-people-discard-these")):
+    with pytest.raises(Conflict, match="Discarding these messages requires two people"):
         actions.discard(source, [rows(source).earliest("pk").pk], why="Because", by=oncall, among=planned.fitting)
     actions.archive(source, rows(source).order_by("pk").values_list("pk", flat=True)[:3], why="Old", by=oncall)
     actions.archive(source, [rows(source).latest("pk").pk], why="Old", by=second)
@@ -139,7 +138,7 @@ def test_what_somebody_discarded_before_counts(
     assert do(source, "discard", oncall, pk__lte=rows(source).order_by("pk")[1].pk).done == 2
     planned = look(source, "discard", oncall)
     assert (planned.fitting, planned.count) == (2, 0)
-    assert planned.second_because.startswith(wording("with-those-that-discarded", 24, name=oncall.name))
+    assert planned.second_because.startswith(f"with those that {oncall.name} discarded alone in the last 24 hours")
     do(source, "archive", second)
     assert do(source, "discard", oncall).done == 2
 
@@ -150,7 +149,7 @@ def test_letters_of_a_critical_integration_are_discarded_by_two_however_few(
     Integration.objects.update(criticality="critical")
     source.integration.refresh_from_db()
     made.letter(source)
-    assert look(source, "discard", oncall).second_because == wording("orders-to-payments-is-critical")
+    assert look(source, "discard", oncall).second_because == "Orders to payments is critical"
     do(source, "archive", oncall)
     assert (look(source, "discard", oncall).count, do(source, "discard", second).done) == (0, 1)
 
@@ -172,7 +171,7 @@ def test_it_stops_where_a_batch_is_refused_and_says_how_far_it_came(
 
     monkeypatch.setattr(actions, "archive", archived)
     swept = bulk_actions.sweep(planned, planned.seen, why="Because", by=oncall)
-    assert (swept.done, str(swept.stopped)) == (1, wording("none-of-them-is-open-or"))
+    assert (swept.done, str(swept.stopped)) == (1, "None of them is open or parked.")
 
 
 def test_it_needs_a_right_and_a_reason(source: DeadLetterSource, oncall: Person, mallory: Person) -> None:

@@ -44,7 +44,6 @@ from registry.models import (
 )
 from tests import letters
 from tests.letters import taken
-from tests.wording import wording
 
 LATE = {
     "dead-letter-exception-class-name": "TimeoutError",
@@ -238,7 +237,7 @@ def test_a_broker_that_does_not_answer_is_told_at_the_source_and_holds_up_nobody
     put(client, stream, *orders(1))
     assert collecting.collect_all() == 1
     dead.refresh_from_db()
-    assert dead.trouble.startswith(wording("redis-does-not-answer"))
+    assert dead.trouble.startswith("Redis is not responding")
     assert (dead.lease_until, dead.looked_at is not None) == (None, True)
 
 
@@ -415,7 +414,7 @@ def test_a_brokers_key_orders_letters_unless_the_design_says_nothing_does(stream
         (event(data={"order": "one"}), (), "$.order: 'one' is not of type 'integer'"),
         (event(data={}), (), "$: 'order' is a required property"),
         (b'{"order": 1}', (("ce_type", letters.TYPE),), ""),
-        (b"not json", (("ce_type", letters.TYPE),), wording("the-body-is-not-json-line", 1, 1)),
+        (b"not json", (("ce_type", letters.TYPE),), "The body is not JSON: line 1, column 1: expecting value"),
         (event(type="other"), (), None),
         (b'{"order": 1}', (), None),
         (event(data="x" * 300_000), (("ce_type", letters.TYPE),), None),
@@ -436,7 +435,7 @@ def test_what_a_schema_refuses_quotes_nothing_of_a_body_in_which_something_is_hi
     [letter] = taken(
         stream, found(b'{"ann@example.com": 1, "ann@example.com": 2}', ("ce_type", letters.TYPE), position="2-1")
     )
-    assert letter.schema_problem == wording("the-body-is-no-json")
+    assert letter.schema_problem == "The body is not JSON."
 
 
 def test_a_letter_from_the_future_or_from_before_time_is_kept(stream: DeadLetterSource) -> None:
@@ -555,7 +554,7 @@ def test_one_that_came_back_too_often_is_parked(stream: DeadLetterSource, attemp
     DeadLetterSource.objects.update(max_redrives=1)
     stream.refresh_from_db()
     [letter] = taken(stream, again(attempt))
-    assert (letter.state, letter.why) == ("parked", wording("it-was-sent-again-once"))
+    assert (letter.state, letter.why) == ("parked", "It was sent again once.")
     assert letter.moves.get().became == "parked"
 
 
@@ -580,7 +579,7 @@ def test_what_dies_again_as_it_did_before_is_parked_and_not_lost(stream: DeadLet
     attempt = letters.sent_again(first, by=ops)
     [second] = taken(stream, bare, bare)
     assert (second.state, second.parent, second.root, second.redrive_count) == ("parked", first, first, 1)
-    assert second.why.startswith(wording("it-lay-there-again-as-it"))
+    assert second.why.startswith("It was in the queue again, unchanged")
     attempt.refresh_from_db()
     first.refresh_from_db()
     assert (attempt.state, attempt.item.came_back, first.state) == ("returned", True, "returned")
@@ -631,7 +630,7 @@ def test_headers_of_an_attempt_at_another_source_change_nothing_there(
     elsewhere = letters.source(stream.integration, stream.broker, by=stream.consented_by)
     [letter] = taken(elsewhere, again(attempt))
     assert (letter.parent, letter.redrive_count) == (None, 0)
-    assert letter.why == wording("its-headers-name-an-attempt-of")
+    assert letter.why == "Its headers name a redrive attempt that does not exist for this source."
     attempt.refresh_from_db()
     assert (attempt.state, DeadLetter.objects.get(pk=attempt.letter_id).state) == ("confirmed", "published")
 
@@ -658,7 +657,7 @@ def test_when_the_retention_is_over_payloads_go_and_rows_stay(stream: DeadLetter
         ("open", kept),
     ]
     assert set(Payload.objects.values_list("letter_id", flat=True)) == {rows[3].pk, fresh.pk}
-    assert rows[0].moves.order_by("-version")[0].why == wording("its-retention-period-of-days", 30)
+    assert rows[0].moves.order_by("-version")[0].why == "Its retention period of 30 days is over."
 
 
 def test_old_readings_are_forgotten(stream: DeadLetterSource) -> None:

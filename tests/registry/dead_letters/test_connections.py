@@ -14,7 +14,6 @@ from registry.dead_letters.brokers import BrokerError, Unreachable
 from registry.errors import Invalid, NotAllowed
 from registry.models import Broker, Environment, Event, Person
 from tests import landscape, letters
-from tests.wording import wording
 
 PASSWORD = "correct/horse:battery@staple"
 
@@ -52,21 +51,21 @@ def test_nobody_else_does(production: Environment, ann: Person) -> None:
 
 def test_addresses_hold_no_password_and_are_of_their_kind(production: Environment, ada: Person) -> None:
     assert refusal(production, ada, url="amqp://guest:guest@rabbit") == ("url", "contains a password")
-    assert refusal(production, ada, url="redis://valkey") == ("url", wording("is-no-address-of-rabbitmq"))
-    assert refusal(production, ada, url="amqp://rabbit:port") == ("url", wording("is-not-an-address"))
+    assert refusal(production, ada, url="redis://valkey") == ("url", "is not an address of RabbitMQ")
+    assert refusal(production, ada, url="amqp://rabbit:port") == ("url", "is not an address")
     assert refusal(production, ada, url="amqp:///orders") == ("url", "has no host")
     assert refusal(production, ada, kind="mqtt")[0] == "kind"
 
 
 ELSEWHERE = {
-    "kafka://127.0.0.1:9092/x,127.0.0.9:9092": ("kafka", wording("has-a-path-that-means-nothing")),
-    "kafka://127.0.0.1:9092/x@127.0.0.9:9092": ("kafka", wording("has-a-path-that-means-nothing")),
+    "kafka://127.0.0.1:9092/x,127.0.0.9:9092": ("kafka", "has a path, which this kind of broker does not use"),
+    "kafka://127.0.0.1:9092/x@127.0.0.9:9092": ("kafka", "has a path, which this kind of broker does not use"),
     "kafka://127.0.0.1:9092?x=://127.0.0.9:9092": ("kafka", "has the option x"),
-    "kafka://127.0.0.1:9092?sasl=://127.0.0.9:9092": ("kafka", wording("has-an-option-sasl-that")),
-    "kafkas://127.0.0.1:9092?sasl=GSSAPI": ("kafka", wording("has-an-option-sasl-that")),
-    "kafkas://127.0.0.1:9092?sasl=PLAIN&sasl=PLAIN": ("kafka", wording("has-an-option-twice")),
-    "kafka://127.0.0.1:9092#127.0.0.9:9092": ("kafka", wording("has-a-behind-which-nothing-is")),
-    "nats://127.0.0.1:4222/x": ("nats", wording("has-a-path-that-means-nothing")),
+    "kafka://127.0.0.1:9092?sasl=://127.0.0.9:9092": ("kafka", "has an option sasl that is not supported"),
+    "kafkas://127.0.0.1:9092?sasl=GSSAPI": ("kafka", "has an option sasl that is not supported"),
+    "kafkas://127.0.0.1:9092?sasl=PLAIN&sasl=PLAIN": ("kafka", "has an option twice"),
+    "kafka://127.0.0.1:9092#127.0.0.9:9092": ("kafka", "contains a #, and everything after it is ignored"),
+    "nats://127.0.0.1:4222/x": ("nats", "has a path, which this kind of broker does not use"),
     "nats://127.0.0.1:4222?host=x": ("nats", "has the option host"),
     "nats://127.0.0.1:4222,127.0.0.9:4222": ("nats", "names several hosts"),
     "amqp://127.0.0.1:1,127.0.0.9:2": ("rabbitmq", "names several hosts"),
@@ -74,14 +73,14 @@ ELSEWHERE = {
     "redis://127.0.0.1:6379?password=x": ("redis-streams", "has the option password"),
     "rediss://127.0.0.1:6379?ssl_cert_reqs=none": ("redis-streams", "has the option ssl_cert_reqs"),
     "redis://127.0.0.1:6379?socket_timeout=900": ("redis-streams", "has the option socket_timeout"),
-    "redis://127.0.0.1:6379/orders": ("redis-streams", wording("has-a-path-that-means-nothing")),
-    "redis://127.0.0.1%2e9:6379": ("redis-streams", wording("is-not-an-address")),
+    "redis://127.0.0.1:6379/orders": ("redis-streams", "has a path, which this kind of broker does not use"),
+    "redis://127.0.0.1%2e9:6379": ("redis-streams", "is not an address"),
     "unix://tests@/run/x.sock": ("redis-streams", "contains a password"),
     "unix:///run/x.sock?password=x": ("redis-streams", "has the option password"),
-    "unix:///run/x.sock?db=x": ("redis-streams", wording("has-an-option-db-that")),
-    "unix:///run/x.sock": ("rabbitmq", wording("is-no-address-of-rabbitmq")),
-    "https://127.0.0.1?region=a.b": ("sqs", wording("has-an-option-region-that")),
-    "https://127.0.0.1\\x": ("sqs", wording("is-not-an-address")),
+    "unix:///run/x.sock?db=x": ("redis-streams", "has an option db that is not supported"),
+    "unix:///run/x.sock": ("rabbitmq", "is not an address of RabbitMQ"),
+    "https://127.0.0.1?region=a.b": ("sqs", "has an option region that is not supported"),
+    "https://127.0.0.1\\x": ("sqs", "is not an address"),
 }
 """URL options that a client would interpret differently from the validation, or that disable a required feature."""
 
@@ -131,7 +130,7 @@ def test_a_socket_is_the_one_that_its_client_opens(production: Environment, sett
     broker = letters.broker(production, url=f"unix://{tmp_path}/..%2F..%2F..%2Fvar%2Frun%2Fother.sock")
     assert connections.closed_doors(broker) == [broker.url]
     with (
-        pytest.raises(connections.Refused, match=wording.pattern("sockets-of-this-machine")),
+        pytest.raises(connections.Refused, match="Local sockets"),
         connections.open(broker, "dead"),
     ):
         pytest.fail("It was opened.")
@@ -148,8 +147,8 @@ def test_a_client_that_fails_otherwise_is_an_answer_too(
     broker = letters.broker(production, url="redis://127.0.0.1:1/0", credentials="env:BROKER_VALKEY")
     with pytest.raises(Unreachable) as refused, connections.open(broker, "dead"):
         pytest.fail("It was opened.")
-    assert str(refused.value) == wording("the-client-of-redis-streams")
-    assert wording("valueerror-while-connecting-to") in caplog.text
+    assert str(refused.value) == "The client of Redis Streams fails with ValueError. See the log for details."
+    assert "ValueError while connecting to" in caplog.text
     assert "horse" not in caplog.text
     assert not connections.tried(broker, "dead", by=ada).is_reached
 
@@ -167,7 +166,7 @@ def test_passwords_stand_where_nothing_else_of_ours_does(production: Environment
         letters.broker(production, credentials="file:/etc/passwd"),
     ):
         with (
-            pytest.raises(Unreachable, match=wording.pattern("is-not-where-brokers-passwords")),
+            pytest.raises(Unreachable, match="is not an allowed folder for broker passwords"),
             connections.open(broker, "x"),
         ):
             pytest.fail("It was opened.")
@@ -175,7 +174,7 @@ def test_passwords_stand_where_nothing_else_of_ours_does(production: Environment
 
 def test_a_name_is_taken_once(production: Environment, ada: Person) -> None:
     named(production, ada)
-    assert refusal(production, ada) == ("slug", wording("is-taken-in-production-2"))
+    assert refusal(production, ada) == ("slug", "already exists in Production")
 
 
 def test_where_nothing_is_allowed_the_refusal_says_what_to_add(production: Environment, settings: Any) -> None:
@@ -183,7 +182,7 @@ def test_where_nothing_is_allowed_the_refusal_says_what_to_add(production: Envir
     broker = letters.broker(production, kind="rabbitmq", url="amqp://localhost:5672")
     with pytest.raises(BrokerError) as refused, connections.open(broker, "dead", "quorum"):
         pytest.fail("It was opened.")
-    assert wording("the-operator-allows-no") in str(refused.value)
+    assert "Connections there are not allowed: add " in str(refused.value)
     assert ":5672 to BROKER_NETWORKS." in str(refused.value)
     assert set(connections.closed_doors(broker)) <= {"127.0.0.1/32:5672", "[::1/128]:5672"}
 

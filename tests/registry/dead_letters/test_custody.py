@@ -18,7 +18,6 @@ from registry.models import DeadLetter, DeadLetterSource, Environment, Integrati
 from tests import letters
 from tests.registry.dead_letters.brokers import servers
 from tests.registry.dead_letters.brokers.worlds import QuorumWorld
-from tests.wording import wording
 
 pytestmark = pytest.mark.brokers
 
@@ -172,7 +171,10 @@ def test_what_nobody_foresaw_is_not_tried_again_every_few_seconds(
         patch.setattr(message_store, "keep", fails)
         assert collecting.collect(queue.pk) == 0
     queue.refresh_from_db()
-    assert queue.trouble == (wording("dataerror-while-it-was-read"))
+    assert queue.trouble == (
+        "DataError while reading it. See the worker's log. It is read again in ten minutes, because its "
+        "queue may count every attempt."
+    )
     assert collecting.collect_all() == 0
     assert queue.lease_until is not None
     assert queue.lease_until > timezone.now() + timedelta(minutes=9)

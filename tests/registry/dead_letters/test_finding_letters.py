@@ -19,7 +19,6 @@ from registry.errors import Invalid
 from registry.models import NOBODY, DeadLetter, DeadLetterSource, Environment, Integration, LetterWords, Person, pages
 from tests import database, letters
 from tests.states import shared_fixture
-from tests.wording import wording
 
 
 @shared_fixture
@@ -178,7 +177,5 @@ def test_what_takes_too_long_is_given_up_with_a_word_of_how_to_ask(
     with pytest.raises(Invalid) as refused:
         Selector(q="word").page(source)
     another.rollback()
-    assert [(each.path, each.message) for each in refused.value.problems] == [
-        ("q", wording("fits-too-many-letters-that"))
-    ]
+    assert [(each.path, each.message) for each in refused.value.problems] == [("q", "matches too many old messages")]
     assert Selector(q="TimeoutError").page(source).rows

@@ -17,7 +17,6 @@ from registry.errors import Invalid, NotAllowed
 from registry.models import Broker, DeadLetterGroup, DeadLetterSource, Environment, Event, Integration, Person
 from tests import landscape, letters
 from tests.registry.services.live.test_overrides import approve_next
-from tests.wording import wording
 
 
 @pytest.fixture
@@ -73,28 +72,28 @@ def test_nobody_else_defines_or_changes_one(define: Define, ops: Person, ivy: Pe
 def test_letters_come_from_and_go_back_to_topics_of_the_approved_design(
     define: Define, approved: Integration, production: Environment
 ) -> None:
-    assert refused(define, topic="orders.other") == ("topic", wording("is-not-a-topic-of-the"))
+    assert refused(define, topic="orders.other") == ("topic", "is not a topic of the approved design")
     other = letters.broker(production, kind="kafka", slug="kafka-other")
-    assert refused(define, broker=other) == ("broker", wording("is-not-kafka-main-where-the"))
-    assert refused(define, place="orders.events") == ("place", wording("is-the-topic-itself"))
+    assert refused(define, broker=other) == ("broker", "is not Kafka main, where the design has this topic")
+    assert refused(define, place="orders.events") == ("place", "is the source topic itself")
     define()
-    assert refused(define) == ("place", wording("is-read-for-orders-to-payments"))
+    assert refused(define) == ("place", "is read for Orders to payments already")
 
 
 def test_what_is_masked_is_not_kept_in_clear(define: Define) -> None:
     assert refused(define, masked=["Email"], searchable=["email"]) == (
         "searchable",
-        wording("names-email-which-is-masked"),
+        "names email, which is masked",
     )
     assert refused(define, masked=["email"], searchable=["customer.email"])[0] == "searchable"
     assert refused(define, masked=["customer"], searchable=["order", "customer.email"])[0] == "searchable"
-    assert refused(define, masked=["ce_id"]) == ("masked", wording("names-ce-id-which-is"))
-    assert refused(define, retention_days=0) == ("retention_days", wording("is-out-of-range"))
+    assert refused(define, masked=["ce_id"]) == ("masked", "names ce_id, which is the id")
+    assert refused(define, retention_days=0) == ("retention_days", "is out of range")
     assert refused(define, unknown_policy="guess") == ("unknown_policy", "is not known")
 
 
 def test_kinds_are_said_where_a_broker_has_several(define: Define, approved: Integration, kafka: Broker) -> None:
-    assert refused(define, place_kind="quorum") == ("place_kind", wording("is-not-supported-by-kafka"))
+    assert refused(define, place_kind="quorum") == ("place_kind", "is not supported by Kafka")
     Broker.objects.filter(pk=kafka.pk).update(kind="rabbitmq")
     kafka.refresh_from_db()
     assert refused(define, topic_kind="exchange") == ("place_kind", "is missing")
@@ -261,7 +260,7 @@ def test_what_counts_is_the_design_served_where_the_source_lies(
     approve_next(Integration.objects.get(pk=approved.pk), ann, sign, None, idempotent=True)
     here, ahead = (DeadLetterSource.objects.placed().get(pk=each.pk) for each in (here, ahead))
     assert (told(here), told(ahead)) == (("hold", "hold and ask"), ("resend", "once within window"))
-    second = wording("the-design-does-not-say-that")
+    second = "the design does not state that processing a message twice is safe"
     assert [second_because(route_of(each), 1, 0, by=ann) for each in (here, ahead)] == [second, ""]
     served = [designs.served_design(each) for each in (here, ahead)]
     assert [each and each.contracts[0].idempotent for each in served] == [False, True]

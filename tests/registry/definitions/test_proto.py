@@ -1,6 +1,5 @@
 """The registry's parser accepts and refuses the same sources as protoc, and reads the same content."""
 
-import time
 from pathlib import Path
 
 import pytest
@@ -10,8 +9,7 @@ from hypothesis import strategies as st
 from registry.definitions import proto
 from registry.definitions.flaws import Flawed
 from registry.definitions.proto import Field, Message, Method, wellknown
-from tests.registry.importers.corpus import own, real
-from tests.wording import wording
+from tests.registry.importers.corpus import if_public, own, sample
 
 from . import protoc
 
@@ -66,9 +64,9 @@ def test_we_agree_with_protoc_on_mutants(text: str, tmp_path: Path) -> None:
     assert bool(theirs) == bool(ours), (text, theirs, ours)
 
 
-@pytest.mark.parametrize("name", ["proto-etcd-kv.proto", "proto-etcd-rpc.proto"])
+@pytest.mark.parametrize("name", ["stock.proto", *if_public("proto-etcd-kv.proto", "proto-etcd-rpc.proto")])
 def test_public_sources_are_sound_but_for_files_that_are_not_here(name: str) -> None:
-    assert proto.read(real(name)).flaws == ()
+    assert proto.read(sample(name)).flaws == ()
 
 
 def test_we_read_what_protoc_reads(tmp_path: Path) -> None:
@@ -176,12 +174,12 @@ def test_a_comment_before_a_field_or_behind_it_says_what_it_is() -> None:
         ("service A {\n  rpc B (C) return (D);\n}", "line 2, column 13: expected returns, found “return”"),
         ("message A {\n  optional string a = x;\n}", "line 2, column 23: expected a field's number, found “x”"),
         ("message A {\n  optional string a = 1\n}", "line 3, column 1: expected ;, found “}”"),
-        ("message A {\n  string a = 1;\n}", wording("line-column-string-has-no", 2, 3)),
-        ("service A {", wording("line-column-the-end-of-the", 1, 12)),
-        ("/* never", wording("line-column-this-comment-is", 1, 1)),
-        ("message A { optional string a = 1; § }", wording("line-column-is-not-part-of", 1, 36)),
-        ("massage A {}", wording("line-column-massage-does-not", 1, 1)),
-        ("message A {" * 41, wording("line-column-is-nested-more", 1, 342, 31)),
+        ("message A {\n  string a = 1;\n}", "line 2, column 3: “string” has no label"),
+        ("service A {", "line 1, column 12: the end of the file does not start an rpc"),
+        ("/* never", "line 1, column 1: this comment is not closed"),
+        ("message A { optional string a = 1; § }", "line 1, column 36: “§” is not part of a .proto file"),
+        ("massage A {}", "line 1, column 1: “massage” does not start a declaration"),
+        ("message A {" * 41, "line 1, column 342: is nested more than 31 levels deep"),
     ],
 )
 def test_what_is_no_proto_is_said_with_line_and_column(text: str, problem: str) -> None:
@@ -194,19 +192,19 @@ def test_what_is_no_proto_is_said_with_line_and_column(text: str, problem: str) 
 @pytest.mark.parametrize(
     ("body", "said"),
     [
-        ("message A {\n  Nope a = 1;\n}", wording("line-column-nope-is-not", 3, 3)),
+        ("message A {\n  Nope a = 1;\n}", "line 3, column 3: “Nope” is not declared"),
         (
             "message A {\n  string a = 1;\n  string b = 1;\n}",
             "line 4, column 14: the number 1 of “b” belongs to “a”",
         ),
-        ("message A {\n  reserved 1;\n  string a = 1;\n}", wording("line-column-the-number-is", 4, 14, 1)),
-        ('message A {\n  reserved "a";\n  string a = 1;\n}', wording("line-column-the-name-a-is", 4, 10)),
-        ("message A {}\nmessage A {}", wording("line-column-a-is-declared", 3, 1)),
+        ("message A {\n  reserved 1;\n  string a = 1;\n}", "line 4, column 14: the number 1 is reserved"),
+        ('message A {\n  reserved "a";\n  string a = 1;\n}', "line 4, column 10: the name “a” is reserved"),
+        ("message A {}\nmessage A {}", "line 3, column 1: “A” is declared already, as a message"),
         ("message A {\n  google.protobuf.Timestamp at = 1;\n}",
-         wording("line-column-google-protobuf", 3, 3)),
+         "line 3, column 3: “google.protobuf.Timestamp” is not declared"),
         ("service S {\n  rpc M (E) returns (A);\n}\nenum E { Z = 0; }\nmessage A {}",
-         wording("line-column-e-is-an-enum", 3, 10)),
-        ("enum E {\n  A = 1;\n}", wording("line-column-the-first-value-of", 3, 3, 0)),
+         "line 3, column 10: “E” is an enum, not a message"),
+        ("enum E {\n  A = 1;\n}", "line 3, column 3: the first value of “E” is not 0"),
     ],
 )  # fmt: skip
 def test_what_protoc_would_refuse_is_said_with_line_and_column(body: str, said: str) -> None:
@@ -215,7 +213,7 @@ def test_what_protoc_would_refuse_is_said_with_line_and_column(body: str, said: 
 
 def test_the_mend_names_a_free_number_and_the_import_that_is_missing() -> None:
     taken = 'syntax = "proto3"; message A { string a = 1; string b = 2; string c = 1; reserved 3 to 5; }'
-    assert [each.fix for each in proto.read(taken).flaws] == [wording("give-it-a-number-of-its", 6)]
+    assert [each.fix for each in proto.read(taken).flaws] == ["Give it a number of its own; 6 is free."]
     absent = 'syntax = "proto3"; message A { google.protobuf.Duration d = 1; }'
     assert [each.fix for each in proto.read(absent).flaws] == ['Add import "google/protobuf/duration.proto";.']
 
@@ -246,10 +244,9 @@ HOSTILE = {
 
 
 @pytest.mark.parametrize("name", HOSTILE)
+@pytest.mark.large_input
 def test_a_hostile_source_is_done_with_in_a_second(name: str) -> None:
-    begun = time.process_time()
     found = proto.read(HOSTILE[name])
-    assert time.process_time() - begun < 3
     assert all(len(str(each)) < 400 for each in found.flaws)
 
 

@@ -18,7 +18,6 @@ from registry.record.policy import LIVE_PARTS
 from registry.rules import check
 from tests.registry.rules.sample import CATALOG, SAMPLE, spoiled
 from tests.strategies import records
-from tests.wording import wording
 
 NAMES = [each.name for each in DIALECTS]
 FORCED = st.sampled_from([None, "open", "closed"])
@@ -133,7 +132,7 @@ def test_grpc_makes_five_attempts_at_most_and_says_so() -> None:
     rendering = said("grpc-service-config", {"contracts.0.protocol": "grpc", "contracts.0.policy.retry.max_retries": 7})
     assert tree(rendering)["methodConfig"][0]["retryPolicy"]["maxAttempts"] == 5
     assert losses(rendering)["retry.max_retries"] == (
-        wording("makes-attempts-at-most", 5),
+        "Makes 5 attempts at most, including the first.",
         Severity.WARNING,
     )
 
@@ -190,7 +189,7 @@ def test_dotnet_keeps_sound_waits() -> None:
 
 def test_dotnet_owns_up_that_it_sees_no_grpc_error() -> None:
     told = losses(said("dotnet", {"contracts.0.protocol": "grpc"}))
-    assert told["circuit_breaker.failure_percent"][0] == wording("counts-no-grpc-error-as-a")
+    assert told["circuit_breaker.failure_percent"][0] == "Counts no gRPC error as a failure."
     assert "no gRPC error" in told["retry.retry_on_statuses"][0]
 
 
@@ -204,7 +203,10 @@ def test_kong_is_not_given_a_limit_it_refuses() -> None:
         "minute": None,
         "day": 5,
     }
-    assert losses(rendering)["rate_limit.burst_per_second"][0] == wording("left-out-kong-refuses-one-above")
+    assert (
+        losses(rendering)["rate_limit.burst_per_second"][0]
+        == "Omitted: Kong refuses a limit above that of a longer period."
+    )
 
 
 @given(st.data())

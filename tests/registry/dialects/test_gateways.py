@@ -12,7 +12,7 @@ import pytest
 import yaml
 from jsonschema import Draft4Validator
 
-from tests import tools
+from tests.programs import find_program
 from tests.tools import jars
 
 from . import proxies
@@ -95,7 +95,7 @@ def test_cfn_lint_accepts_the_template(tmp_path):
 
 def test_bicep_compiles_the_file_without_warnings(tmp_path):
     (file := tmp_path / "main.bicep").write_text(said("azure-api-management").text)
-    command = [tools.program("bicep"), "build", "--no-restore", "--stdout", file]
+    command = [find_program("bicep"), "build", "--no-restore", "--stdout", file]
     done = subprocess.run(
         command,
         capture_output=True,

@@ -10,6 +10,7 @@ import pytest
 import tenacity
 
 from tests import tools
+from tests.programs import find_program
 
 from .cases import expected_of
 
@@ -48,7 +49,7 @@ def test_tenacity():
 
 @pytest.mark.parametrize(("dialect", "more"), [("failsafe-go", "limited"), ("gobreaker", "")])
 def test_go(dialect, more, tmp_path):
-    go, folder = tools.program("go"), shutil.copytree(tools.HERE / "go", tmp_path / "go")
+    go, folder = find_program("go"), shutil.copytree(tools.HERE / "go", tmp_path / "go")
     (folder / "resilience").mkdir()
     with expected_of(dialect, f"slow-attempt slow-call breaker forced {more}") as (text, calls, statuses, providers):
         (folder / "resilience" / "generated.go").write_text(text)

@@ -18,7 +18,6 @@ from registry.live.document import compile_settings
 from registry.record import documents
 from tests import tools
 from tests.registry.rules.sample import spoiled
-from tests.wording import wording
 
 from . import flaky, proxies
 from .test_dialects import losses, of_retry, said, tree
@@ -106,7 +105,7 @@ def test_urllib3_makes_as_many_attempts_as_the_file_says(retries: int) -> None:
 def test_urllib3_gets_through_and_its_first_retry_comes_at_once_as_the_report_says() -> None:
     changes = of_retry({"max_retries": 3, "base_delay_ms": 100, "jitter": "none"})
     told = losses(said("urllib3", changes))["retry.delays_ms"][0]
-    assert told == wording("waits-ms-the-first-retry-is", 0, 200, 400)
+    assert told == "Waits 0, 200, 400 ms: the first retry is immediate."
     with flaky.http(failures=3) as provider:
         assert ask(provider, changes) == 200
     first, second, third = provider.waits_ms

@@ -10,7 +10,6 @@ from registry.dialects import Rendering
 from registry.live.document import compile_settings
 from registry.record import documents
 from tests.registry.rules.sample import SAMPLE
-from tests.wording import wording
 
 from .test_dialects import written
 
@@ -78,7 +77,7 @@ def test_istio_has_a_policy_for_each_contract_and_speaks_tls_only_for_them() -> 
         (443, "HTTPS", None),
     ]
     told = {each.path: each.instead for each in rendering.losses}
-    assert told["contracts[orders].endpoint"] == wording("call-http-pay-example-com-v1")
+    assert told["contracts[orders].endpoint"] == "Call http://pay.example.com/v1/orders: the sidecar adds TLS."
 
 
 def test_istio_sends_calls_inside_the_cluster_as_they_are() -> None:
@@ -122,12 +121,12 @@ def test_a_gateway_verifies_a_service_by_one_name_and_says_so() -> None:
     rendering = both("gateway-api", second="https://refunds.example.com/v1")
     assert len(of_kind(rendering, "BackendTLSPolicy")) == 1
     told = {each.path: each.instead for each in rendering.losses}
-    assert told["contracts[refunds].endpoint"] == wording("payment-service-is-verified-by")
+    assert told["contracts[refunds].endpoint"] == "payment-service is verified by one name, which is pay.example.com."
 
 
 @pytest.mark.parametrize("name", ["istio", "gateway-api"])
 def test_of_two_contracts_at_one_address_the_second_is_told(name: str) -> None:
     rendering = both(name, second=f"{HOST}/v1/orders")
     told = {each.path: each.instead for each in rendering.losses}
-    assert told["contracts[refunds]"] == wording("has-the-address-of-orders-whose")
+    assert told["contracts[refunds]"] == "Uses the same address as orders, whose policy applies to both."
     assert "refunds" not in rendering.text

@@ -9,7 +9,6 @@ from registry.diff import Consequence, compare, consequences, weigh
 from registry.diff.consequence import ratio
 from registry.record import documents
 from tests.registry.rules.sample import SAMPLE, spoiled
-from tests.wording import wording
 
 POLICY = "contracts.0.policy"
 
@@ -27,68 +26,68 @@ CASES: list[tuple[dict[str, Any], list[str]]] = [
     (
         {f"{POLICY}.retry.max_retries": 4, f"{POLICY}.timeouts.total_ms": 20_000},
         [
-            f"worse: payments-api: {wording('worst-case-time-per-call')} 6.6 s → 13 s (+97 %)",
-            wording("neutral-payments-api-in-staging", "4.2"),
-            f"worse: payments-api: {wording('calls-to-the-provider-at-worst')} 3 → 5 (+67 %)",
-            f"neutral: payments-api in staging: {wording('calls-to-the-provider-at-worst')} 2 as before",
-            f"neutral: payments-api: {wording('time-limit-for-the-whole-call')} 8 s → 20 s (× 2.5)",
-            f"worse: payments-api: {wording('calls-per-minute-at-worst')} 900 → 1,500 (+67 %)",
-            f"neutral: payments-api in staging: {wording('calls-per-minute-at-worst')} 600 as before",
-            wording("worse-payments-api-limit-and"),
+            "worse: payments-api: worst-case time per call 6.6 s → 13 s (+97 %)",
+            "neutral: payments-api in staging: worst-case time per call 4.2 s as before",
+            "worse: payments-api: calls to the provider at worst 3 → 5 (+67 %)",
+            "neutral: payments-api in staging: calls to the provider at worst 2 as before",
+            "neutral: payments-api: time limit for the whole call 8 s → 20 s (× 2.5)",
+            "worse: payments-api: calls per minute at worst 900 → 1,500 (+67 %)",
+            "neutral: payments-api in staging: calls per minute at worst 600 as before",
+            "worse: payments-api: limit and retries together may now exceed what the provider accepts",
         ],
     ),
     (
         {f"{POLICY}.environments.0.retry.max_retries": 0},
         [
-            wording("better-payments-api-in-staging", "4.2", 2, "0.48"),
-            wording("better-payments-api-in-staging-calls-to", 2, 1, 50),
-            wording("better-payments-api-in-staging-calls", 600, 300, 50),
+            "better: payments-api in staging: worst-case time per call 4.2 s → 2 s (× 0.48)",
+            "better: payments-api in staging: calls to the provider at worst 2 → 1 (−50 %)",
+            "better: payments-api in staging: calls per minute at worst 600 → 300 (−50 %)",
         ],
     ),
     (
         {f"{POLICY}.retry.attempt_timeout_ms": 500},
         [
-            f"better: payments-api: {wording('worst-case-time-per-call')} 6.6 s → 2.1 s (× 0.32)",
-            wording("better-payments-api-in-staging", "4.2", "1.2", "0.29"),
-            f"better: payments-api: {wording('a-failure-is-reported-after')} 2 s → 500 ms (× 0.25)",
-            f"worse: payments-api: {wording('calls-within-the-promised-p99')}",
+            "better: payments-api: worst-case time per call 6.6 s → 2.1 s (× 0.32)",
+            "better: payments-api in staging: worst-case time per call 4.2 s → 1.2 s (× 0.29)",
+            "better: payments-api: a failure is reported after at most 2 s → 500 ms (× 0.25)",
+            "worse: payments-api: calls within the promised p99 may now time out",
         ],
     ),
     (
         {f"{POLICY}.circuit_breaker.minimum_calls": 100},
-        [f"worse: payments-api: {wording('when-every-call-fails-the')} 15 s → never"],
+        ["worse: payments-api: when every call fails, the breaker opens after 15 s → never"],
     ),
     (
         {f"{POLICY}.circuit_breaker.window_seconds": 60, f"{POLICY}.circuit_breaker.open_seconds": 120},
         [
-            wording("neutral-payments-api-when", 15, 30, 2),
-            f"neutral: payments-api: {wording('the-breaker-stays-open-for')} 30 s → 2 minutes (× 4)",
+            "neutral: payments-api: when every call fails, the breaker opens after 15 s → 30 s (× 2)",
+            "neutral: payments-api: the breaker stays open for 30 s → 2 minutes (× 4)",
         ],
     ),
     (
         {f"{POLICY}.rate_limit.daily_quota": None, f"{POLICY}.rate_limit.burst_action": "wait"},
         [
-            f"neutral: payments-api: {wording('calls-allowed-per-day')} 200,000 → not stated",
-            f"neutral: payments-api: {wording('beyond-the-burst')} HTTP 429 at once → Wait for a free slot",
+            "neutral: payments-api: calls allowed per day 200,000 → not stated",
+            "neutral: payments-api: beyond the burst HTTP 429 at once → Wait for a free slot",
         ],
     ),
     (
         {f"{POLICY}.retry.retry_on_statuses": [429, 500, 504], f"{POLICY}.retry.retry_on_network_errors": False},
         [
-            f"neutral: payments-api: {wording('now-tried-again-after')} 504",
-            f"neutral: payments-api: {wording('no-longer-tried-again-after')} 502, 503",
-            f"neutral: payments-api: {wording('tried-again-after-network-errors')} yes → no",
+            "neutral: payments-api: now tried again after 504",
+            "neutral: payments-api: no longer tried again after 502, 503",
+            "neutral: payments-api: tried again after network errors yes → no",
         ],
     ),
     (
         {"contracts.0.idempotent": False},
-        [wording("worse-payments-api-retries-now")],
+        ["worse: payments-api: retries now include writes without an idempotency key"],
     ),
     (
         {"contracts.0.authentication.type": "none", "contracts.0.authentication.rotation_period": "P30D"},
         [
-            f"worse: payments-api: {wording('authentication-by')} OAuth 2 client credentials → None",
-            f"neutral: payments-api: {wording('credentials-are-changed-every')} 90 days → 30 days (× 0.33)",
+            "worse: payments-api: authentication by OAuth 2 client credentials → None",
+            "neutral: payments-api: credentials are changed every 90 days → 30 days (× 0.33)",
         ],
     ),
     (
@@ -101,24 +100,24 @@ CASES: list[tuple[dict[str, Any], list[str]]] = [
     (
         {"contracts.0.operations": [{"name": "get-payment", "method": "GET", "path": "/payments/{id}"}]},
         [
-            f"neutral: payments-api: {wording('can-now-be-called')}: GET /payments/{{id}}",
-            f"worse: payments-api: {wording('can-no-longer-be-called')}: POST /payments",
+            "neutral: payments-api: can now be called: GET /payments/{id}",
+            "worse: payments-api: can no longer be called: POST /payments",
         ],
     ),
     (
         {"contracts.0.operations.0.path": "/v2/payments"},
-        [f"worse: payments-api: {wording('called-as')} POST /payments → POST /v2/payments"],
+        ["worse: payments-api: called as POST /payments → POST /v2/payments"],
     ),
     (
         {"contracts.0.errors.4": {"status": "500-503", "action": "fail_fast"}},
         [
-            wording("neutral-payments-api-on-the", 500, 503),
-            f"neutral: payments-api: on 504–599 {wording('the-consumer-will')} Retry with back-off → not stated",
+            "neutral: payments-api: on 500–503 the consumer will Retry with back-off → Fail fast (circuit breaker)",
+            "neutral: payments-api: on 504–599 the consumer will Retry with back-off → not stated",
         ],
     ),
     (
         {"contracts.0.name": "payments"},
-        [wording("neutral-payments-settings-are")],
+        ["neutral: payments: settings are served under a new name payments-api → payments"],
     ),
     (
         {"contracts": []},
@@ -127,9 +126,10 @@ CASES: list[tuple[dict[str, Any], list[str]]] = [
     (
         {"topics.0.retention": "P3D", "topics.0.partitions": 24, "topics.0.consumer_groups": ["mail", "order-workers"]},
         [
-            f"worse: payments.events: {wording('messages-are-kept')} 7 days → 3 days (× 0.43); "
-            f"{wording('a-reader-that-is-down')} 3 days {wording('loses-messages')}",
-            wording("neutral-payments-events-readers", 12, 24, 2),
+            "worse: payments.events: messages are kept 7 days → 3 days (× 0.43); a reader that is down for "
+            "longer than 3 days loses messages",
+            "neutral: payments.events: readers of one group at once 12 → 24 (× 2); keys move, so their order "
+            "breaks while old messages are read",
             "neutral: payments.events: now read by mail",
         ],
     ),
@@ -138,35 +138,34 @@ CASES: list[tuple[dict[str, Any], list[str]]] = [
     (
         {"deduplication.window": "P1D"},
         [
-            f"worse: Deduplication: {wording('messages-are-remembered-for')} 14 days → 1 day (× 0.071); "
-            f"{wording('a-duplicate-that-comes-later')} 1 day {wording('takes-effect-again')}",
-            wording("worse-deduplication-a-message"),
+            "worse: Deduplication: messages are remembered for 14 days → 1 day (× 0.071); a duplicate that "
+            "comes later than 1 day takes effect again",
+            "worse: Deduplication: a message replayed from the start of its topic may now take effect twice",
         ],
     ),
     (
         {"consistency.max_lag_seconds": 30},
-        [f"better: Consistency: {wording('both-sides-may-differ-for')} 1 minute → 30 seconds (−50 %)"],
+        ["better: Consistency: both sides may differ for 1 minute → 30 seconds (−50 %)"],
     ),
     (
         {"overview.criticality": "high", "sla.rto": "PT1H", "sla.rpo": "PT5M", "sla.availability_percent": "99.9"},
         [
-            wording("neutral-overview-criticality"),
-            f"worse: Service levels: {wording('may-be-down-for')} 15 minutes → 1 hour (× 4)",
-            f"worse: Service levels: {wording('data-may-be-lost-of')} 0 seconds → 5 minutes",
-            f"worse: Service levels: {wording('unavailable-at-most-in')}"
-            f" 30 days 21 minutes 36 seconds → 43 minutes 12 seconds (× 2)",
+            "neutral: Overview: criticality Critical → High",
+            "worse: Service levels: may be down for 15 minutes → 1 hour (× 4)",
+            "worse: Service levels: data may be lost of 0 seconds → 5 minutes",
+            "worse: Service levels: unavailable at most, in 30 days 21 minutes 36 seconds → 43 minutes 12 "
+            "seconds (× 2)",
         ],
     ),
     (
         {"parties.0.team": "loyalty"},
-        [f"neutral: Parties: {wording('a-lead-signs-for-the')} checkout → loyalty"],
+        ["neutral: Parties: a lead signs for the consumer of checkout → loyalty"],
     ),
     (
         {"monitoring.metrics.1.threshold": "10", "monitoring.metrics.1.lasting": "PT1M"},
         [
             "neutral: integration_error_rate: alert when above 5 % → 10 % (× 2); fires later",
-            f"neutral: integration_error_rate: {wording('the-alert-waits-for')}"
-            f" 5 minutes → 1 minute (× 0.2); fires earlier",
+            "neutral: integration_error_rate: the alert waits for 5 minutes → 1 minute (× 0.2); fires earlier",
         ],
     ),
     (
@@ -198,8 +197,8 @@ def test_the_way_back_is_as_good_as_the_way_there_is_bad(changes: dict[str, Any]
 
 def test_a_first_version_tells_what_weighs_most() -> None:
     assert consequences(None, documents.parse(SAMPLE)) == [
-        wording("payments-api-worst-case-time", "6.6"),
-        wording("payments-api-calls-to-the", 3),
+        "payments-api: worst-case time per call 6.6 s",
+        "payments-api: calls to the provider at worst 3",
     ]
 
 
@@ -233,7 +232,7 @@ def test_many_operations_called_otherwise_are_told_at_once() -> None:
     moved = [each | {"path": f"/v2{each['path']}"} for each in calls]
     before = {"contracts.0.operations": calls}
     assert told({"contracts.0.operations": moved}, before) == [
-        f"worse: payments-api: 8 {wording('operations-are-called-differently-such')} GET /0 → GET /v2/0"
+        "worse: payments-api: 8 operations are called differently, such as GET /0 → GET /v2/0"
     ]
     assert len(told({"contracts.0.operations": [*calls[:4], *moved[4:]]}, before)) == 4
 
@@ -253,6 +252,6 @@ def test_what_never_happens_in_an_environment_is_told_as_such() -> None:
     before = {f"{POLICY}.environments": [staging]}
     after = before | {f"{POLICY}.circuit_breaker.window_seconds": 60}
     assert told(after, before) == [
-        wording("neutral-payments-api-when", 15, 30, 2),
-        wording("neutral-payments-api-in"),
+        "neutral: payments-api: when every call fails, the breaker opens after 15 s → 30 s (× 2)",
+        "neutral: payments-api in staging: when every call fails, the breaker opens after never as before",
     ]

@@ -6,7 +6,6 @@ import subprocess
 
 from django.db import connection
 
-from tests import tools
 from tests.registry.exporters.samples import export
 
 RECORD = {"deduplication": {"strategy": "processed_events", "window": "P14D"}}
@@ -38,7 +37,7 @@ def test_mysql(tmp_path):
     (tmp_path / "steps.sql").write_text("\n".join(steps))
     options = [f"--user={getpass.getuser()}", f"--datadir={tmp_path}/data", f"--init-file={tmp_path}/steps.sql"]
     command = [
-        tools.program("mysqld"),
+        find_program("mysqld"),
         "--no-defaults",
         "--initialize-insecure",
         f"--secure-file-priv={tmp_path}",

@@ -10,7 +10,6 @@ from registry.exporters.paper import paper, paper_rules
 from registry.record import DesignRecord, documents
 from tests.registry.exporters.test_markdown import HEADINGS, SEED
 from tests.strategies import records
-from tests.wording import wording
 
 COVER = Cover("Orders </style><script>", "1.0", "2026-01-02", "Ann", "Approved")
 TAGS = (
@@ -55,7 +54,7 @@ def test_the_page_needs_nothing_else_and_names_its_content() -> None:
     record = documents.parse(SEED)
     text = paper(record, COVER)
     assert not re.search(r"<(script|link|img|iframe|object)|\bon\w+=|@import|url\(", text)
-    assert wording("content-hash-of-this-version", value=documents.content_hash(record)) in text
+    assert f"Content hash of this version: {documents.content_hash(record)}" in text
 
 
 @given(records())

@@ -9,7 +9,7 @@ from hypothesis import given, settings
 
 from registry.exporters import CannotExport
 from registry.record import documents
-from tests import tools
+from tests.programs import find_program
 from tests.registry.exporters.samples import demo, export
 from tests.strategies import records
 
@@ -18,7 +18,7 @@ MARKUP = '#read("x") *a* $b$ <w:p> @c Заказ'
 
 def text_of(name, content):
     if name == "pdf":
-        return subprocess.check_output([tools.program("pdftotext"), "-raw", "-", "-"], input=content).decode()
+        return subprocess.check_output([find_program("pdftotext"), "-raw", "-", "-"], input=content).decode()
     import docx
 
     document = docx.Document(io.BytesIO(content))

@@ -4,7 +4,6 @@ from xml.etree import ElementTree
 
 from registry.exporters.saga import saga_mermaid, saga_svg
 from registry.record import documents
-from tests.wording import wording
 
 ORDER = documents.parse(
     {
@@ -37,7 +36,7 @@ def test_what_was_done_is_undone_in_reverse_and_what_needs_no_undoing_is_left() 
         "    O->>O: Note",
         "    O->>S3: Pay #60;now#62;",
         "    S3-->>O: fails",
-        wording("note-over-o-compensating-transactions"),
+        "    Note over O: Compensating transactions (reverse order)",
         "    O->>O: Undo: Note: strike out",
         "    O->>S1: Undo: Reserve: DELETE /r",
         "    S1-->>O: undone",
@@ -46,7 +45,10 @@ def test_what_was_done_is_undone_in_reverse_and_what_needs_no_undoing_is_left() 
 
 def test_the_picture_is_well_formed_and_says_in_words_what_it_shows() -> None:
     root = ElementTree.fromstring(saga_svg(ORDER))
-    assert root[1].text == wording("steps-reserve-by-stock-count", 1, 2, 3, 4)
+    assert root[1].text == (
+        "Steps: 1. Reserve by stock; 2. Count by stats; 3. Note by order-service; 4. Pay <now> by payments. "
+        "Undone in reverse: Note by strike out; Reserve by DELETE /r."
+    )
 
 
 def test_without_a_saga_there_is_no_picture() -> None:

@@ -13,7 +13,6 @@ from registry.exporters.grid import Box
 from registry.exporters.saga import saga_svg
 from registry.exporters.topology import topology_boxes, topology_mermaid, topology_svg
 from registry.record import documents
-from tests.wording import wording
 
 SVG = "{http://www.w3.org/2000/svg}"
 SNAPSHOT = Path(__file__).with_name("topology.svg")
@@ -123,7 +122,12 @@ def test_the_picture_says_in_words_what_it_shows() -> None:
     root = ElementTree.fromstring(topology_svg(documents.parse(PAYMENTS)))
     assert root.get("role") == "img"
     assert [root[0].tag, root[1].tag] == [SVG + "title", SVG + "desc"]
-    assert root[1].text == wording("orderservice-calls-paymentservice-through", 50, 30, 3)
+    assert root[1].text == (
+        "OrderService calls PaymentService through Edge gateway by payments-api (REST/HTTPS; circuit breaker "
+        "50 % in 30 s; 3 retries). PaymentEventWorker publishes to payments.events; OrderService consumes "
+        "it. Messages of payments.events that fail go to payments.events.dlq, which alerts PagerDuty. "
+        "PaymentService keeps its data in payments-db."
+    )
 
 
 def test_the_picture_holds_no_style_and_no_script_of_its_own() -> None:
@@ -156,7 +160,7 @@ def test_an_asynchronous_integration_has_no_gateway() -> None:
 
 def test_an_empty_record_is_an_empty_picture() -> None:
     root = ElementTree.fromstring(topology_svg(documents.parse({})))
-    assert root[1].text == wording("nothing-is-stated-yet")
+    assert root[1].text == "Empty."
 
 
 def test_the_mermaid_text_is_in_the_shape_of_the_template() -> None:

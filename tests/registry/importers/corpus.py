@@ -1,13 +1,16 @@
-"""Documents for import tests: small ones in this repository, and real public ones if they are available."""
+"""Documents for import tests: small ones in this repository, and public ones if PUBLIC_SAMPLES is set."""
 
+import json
+import os
 from pathlib import Path
-
-import pytest
+from typing import Any
 
 from registry.importers import Imported, read
 
 OWN = Path(__file__).parents[2] / "corpus" / "importers"
-REAL = next((found for each in Path(__file__).parents[4:6] if (found := each / "shared/data/import").is_dir()), OWN)
+LARGE_API = "large.openapi.json"
+PUBLIC = os.environ.get("PUBLIC_SAMPLES")
+"""A folder with public API descriptions. If it is set, the tests read those too."""
 
 
 def own(name: str) -> str:
@@ -15,11 +18,26 @@ def own(name: str) -> str:
     return (OWN / name).read_text()
 
 
-def real(name: str) -> str:
-    """Return the text of a real document. Skip the test if it isn't available."""
-    if not (REAL / name).is_file():
-        pytest.skip(f"{name} is not at hand")
-    return (REAL / name).read_text()
+def sample(name: str) -> str:
+    """Return the text of one of our documents, or of a public one."""
+    if name == LARGE_API:
+        return build_large_api()
+    return own(name) if (OWN / name).is_file() else Path(PUBLIC or OWN, name).read_text()
+
+
+def if_public(*cases: Any) -> list[Any]:
+    """Return these cases if the public documents are available."""
+    return list(cases) if PUBLIC else []
+
+
+def build_large_api() -> str:
+    """Return an OpenAPI description with 604 operations: 9 for audits and analytics, and the rest in 20 tags."""
+    tags = ["Audit"] * 5 + ["Analytics"] * 4 + ["Organisations"] * 104 + [f"Area {n % 19}" for n in range(491)]
+    paths = {
+        f"/api/v1/{tag.lower().replace(' ', '-')}/{number}": {"get": {"tags": [tag], "responses": {"200": {}}}}
+        for number, tag in enumerate(tags)
+    }
+    return json.dumps({"openapi": "3.1.0", "info": {"title": "Large"}, "paths": paths}, indent=1)
 
 
 def imported(name: str) -> Imported:

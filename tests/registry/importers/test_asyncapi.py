@@ -3,7 +3,6 @@
 import json
 
 from registry.importers import ImportOptions, Sides, read
-from tests.wording import wording
 
 from .corpus import imported, left, own
 
@@ -40,7 +39,7 @@ def test_an_avro_payload_is_shown_as_json_schema_and_one_of_another_kind_left_ou
     found = imported("orders.asyncapi2.json")
     old = found.document["events"][1]
     assert (old["name"], json.loads(old["data_schema"])) == ("order.OLD", {"type": "object", "properties": {}})
-    assert wording("written-in-avro-shown-as-the") in [each.text for each in found.understood]
+    assert "Converted from Avro to JSON Schema." in [each.text for each in found.understood]
 
 
 def test_an_amqp_binding_becomes_a_contract() -> None:
@@ -64,7 +63,7 @@ def test_a_websocket_becomes_a_contract_of_frames() -> None:
 
 
 def test_an_operation_without_its_channel_is_listed() -> None:
-    missing = wording("channels-nowhere-is-not-in")
+    missing = "#/channels/nowhere is not in this file: add it, or remove the reference."
     assert (17, missing) in left(imported("positions.asyncapi3.yaml"))
 
 
@@ -124,4 +123,4 @@ def test_an_example_that_does_not_fit_its_schema_is_left_out_with_the_reason() -
         "operations: {s: {action: send, channel: {$ref: '#/channels/c'}}}\n"
     )
     assert "id" in json.loads(found.document["events"][0]["example"])["data"], "one is made in its place"
-    assert left(found) == [(9, wording("example-does-not-match-its"))]
+    assert left(found) == [(9, "Example does not match its schema: $: 'id' is a required property.")]

@@ -5,7 +5,6 @@ from typing import Any
 import pytest
 
 from registry.importers.bindings import channel_facts, group_of
-from tests.wording import wording
 
 CASES: dict[str, tuple[dict[str, Any], dict[str, Any]]] = {
     "kafka": (
@@ -71,12 +70,15 @@ def test_usual_extensions_are_understood() -> None:
 def test_what_has_no_field_says_why() -> None:
     bindings = {"solace": {}, "kafka": {"topicConfiguration": {"retention.ms": -1, "cleanup.policy": ["compact"]}}}
     assert [(each.place, each.value) for each in channel_facts(bindings, {}) if not each.field] == [
-        (("bindings", "solace"), wording("bindings-for-solace-have-no")),
+        (("bindings", "solace"), "Bindings for solace are not part of a design record."),
         (
             ("bindings", "kafka", "topicConfiguration", "retention.ms"),
-            wording("messages-are-kept-for-ever-a"),
+            "Messages are kept forever, but a design record needs a duration.",
         ),
-        (("bindings", "kafka", "topicConfiguration", "cleanup.policy"), wording("cleanup-policy-has-no-place-in")),
+        (
+            ("bindings", "kafka", "topicConfiguration", "cleanup.policy"),
+            "cleanup.policy is not part of a design record.",
+        ),
     ]
 
 

@@ -4,7 +4,6 @@ import pytest
 
 from registry.importers import read
 from registry.record.findings import InvalidRecord
-from tests.wording import wording
 
 from .corpus import imported, left, own
 
@@ -19,7 +18,7 @@ def test_queries_and_mutations_of_a_schema_are_operations() -> None:
         ("put-in-basket", "mutation putInBasket(id: ID!): Basket!"),
         ("basket", "query basket: Basket"),
     ]
-    assert left(found) == [(9, wording("the-type-money-is-not-declared"))]
+    assert left(found) == [(9, "The type Money is not declared in this file.")]
 
 
 def test_a_document_of_operations_gives_their_names() -> None:
@@ -32,14 +31,14 @@ def test_of_203_root_fields_200_are_kept_and_three_named_as_left_out() -> None:
     found = read(f"type Query {{\n{fields}\n}}")
     assert len(found.document["contracts"][0]["operations"]) == 200
     [note] = found.left_out
-    assert note.text.endswith(wording("the-first-are-kept-left-out", 200))
+    assert note.text.endswith("the first 200 are kept, left out: field200, field201, field202")
 
 
 @pytest.mark.parametrize(
     ("text", "problem"),
     [
         ("type Query {\n  a Int\n}", "line 2, column 5: expected “:”, found Name “Int”"),
-        ("type Query { a: " + "[" * 61 + "Int", wording("line-column-is-nested-more", 1, 76, 60)),
+        ("type Query { a: " + "[" * 61 + "Int", "line 1, column 76: is nested more than 60 levels deep"),
     ],
 )
 def test_what_is_wrong_is_said_with_line_and_column(text: str, problem: str) -> None:

@@ -6,7 +6,6 @@ import pytest
 
 from registry.importers import read
 from registry.importers.hints import policy_hints
-from tests.wording import wording
 
 SPEAKEASY = {
     "strategy": "backoff",
@@ -71,6 +70,6 @@ def test_hints_become_the_policy_and_one_not_understood_is_listed() -> None:
     }
     said = [(each.line, each.text) for each in found.left_out if "x-" in each.text]
     assert said == [
-        (4, wording("x-retry-looks-like-a-setting")),
-        (8, wording("x-timeout-of-one-operation-a")),
+        (4, "x-retry looks like a setting, but was not recognized."),
+        (8, "x-timeout: not imported, a contract has one policy for all operations."),
     ]

@@ -9,7 +9,6 @@ import yaml
 
 from registry.importers import landscape
 from registry.record.findings import InvalidRecord
-from tests.wording import wording
 
 from .samples import CATALOG, PAYMENTS, SHEET, zipped
 
@@ -76,7 +75,7 @@ def test_workbooks_have_titles_several_sheets_and_merged_cells():
     systems = [["ID", "Application", "Owner"], ["crm", "Customers", "Sales"], [7, "Offers", None]]
     found = read(workbook([["Client", "Server"], ["customers", 7]], systems, merged="C2:C3"), "a.xlsx")
     assert (list(found.integrations), found.systems["offers"]["team"]) == (["crm-to-offers"], "sales")
-    with pytest.raises(InvalidRecord, match=wording.pattern("a2-has-a-formula-without")):
+    with pytest.raises(InvalidRecord, match="A2 has a formula without a result"):
         read(workbook([["System"], ["=B2"]]), "a.xlsx")
 
 
@@ -95,12 +94,12 @@ def test_guesses_and_losses_are_noted_with_their_lines():
         (SHEET.replace('"', ""), "line 2: has more cells"),
         (SHEET.replace('once"', "once"), "line 2: a quoted cell"),
         (SHEET.replace("Ledger", "#REF!"), "line 3: the provider is #REF!"),
-        (SHEET.replace("Provider,", "Other,"), wording("line-the-header-doesnt-name", 1)),
+        (SHEET.replace("Provider,", "Other,"), "line 1: the header doesn't name both sides"),
         (SHEET.partition("\n")[2], "has no known header"),
-        (SHEET.encode("mac-roman"), wording("line-column-is-not-utf", 3, 2)),
-        ("System\nЗаказы".encode("cp1251"), wording("line-column-is-not-utf", 2, 1)),
+        (SHEET.encode("mac-roman"), "line 3, column 2: is not UTF-8"),
+        ("System\nЗаказы".encode("cp1251"), "line 2, column 1: is not UTF-8"),
         ("System\n注文", "line 2: no short name"),
-        ("From,To\n" + "".join(f"a,b{n}\n" for n in range(1_001)), wording("line-there-are-more-than", 1002, "1,000")),
+        ("From,To\n" + "".join(f"a,b{n}\n" for n in range(1_001)), "line 1002: there are more than 1,000"),
         (b"\xd0\xcf\x11\xe0", "is an .xls workbook"),
         (zipped({"[Content_Types].xml": "<"}), "is not an Excel workbook"),
         (CATALOG.replace("kind: Resource", "\tkind: Resource"), "line 12, column 2: a tab"),
@@ -118,7 +117,7 @@ def test_backstage_relations_become_integrations_with_their_definitions():
     assert list(found.integrations) == ["shop-to-bank-till", "shop-to-shop-resource"]
     [contract] = found.integrations["shop-to-bank-till"].document["contracts"]
     assert (contract["name"], contract["consumer"], contract["operations"][0]["path"]) == ("pay", "shop", "/payments")
-    assert found.notes[wording("no-other-component-provides-gone")] == [("catalog-info.yaml", "line 7")]
+    assert found.notes["No other component provides gone, so it is not imported."] == [("catalog-info.yaml", "line 7")]
 
 
 def test_the_response_of_the_catalog_api_reads_like_its_files():

@@ -9,7 +9,6 @@ import pytest
 from registry.definitions import proto
 from registry.importers import MAX_FILE_SIZE, Folder, ImportOptions, archives, read_folder
 from registry.record.findings import InvalidRecord
-from tests.wording import wording
 
 from .corpus import own
 from .samples import ADDRESS, ORDER, PAYMENTS, changed, zipped
@@ -55,7 +54,7 @@ def test_a_whole_section_may_be_in_another_file():
     assert (
         read(files | {"api/paths/index.yaml": "/payments: {$ref: payments.yaml}"}).document == read(PAYMENTS).document
     )
-    assert any(wording("paths-index-yaml-is-in") in text for _, _, text in left(read(files)))
+    assert any("paths/index.yaml is in another file" in text for _, _, text in left(read(files)))
 
 
 def test_a_reference_may_pass_through_another():
@@ -80,16 +79,16 @@ def test_a_missing_file_is_named_with_the_line_that_needs_it():
         (
             PAYMENTS | {"api/paths/payments.yaml": "$ref: b.yaml", "api/paths/b.yaml": "$ref: payments.yaml"},
             "api/openapi.yaml",
-            wording("line-ref-leads-in-a-circle", 4),
+            "line 4: $ref leads in a circle",
         ),
         (
             PROTOS | {"src/money.proto": '\nimport "shop/api.proto";'},
             "src/money.proto",
-            wording("line-import-leads-in-a-circle", 2),
+            "line 2: import leads in a circle",
         ),
         (PROTOS | {"src/money.proto": "\nmessage {"}, "src/money.proto", "line 2, column 9"),
         ({"a.graphql": "type Query { a: B }", "b.graphql": "\ntype {"}, "b.graphql", "line 2, column 6"),
-        ({"a.txt": "a", "b.txt": "b"}, "", wording("contains-no-file-in-a")),
+        ({"a.txt": "a", "b.txt": "b"}, "", "contains no file in a supported format"),
         ({"[Content_Types].xml": "<a/>"}, "", "is an Office document"),
     ],
 )

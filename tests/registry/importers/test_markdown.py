@@ -3,7 +3,6 @@
 import pytest
 
 from registry.importers import Imported, read
-from tests.wording import wording
 
 from .corpus import imported, left, own
 
@@ -99,17 +98,17 @@ def test_alerts_and_tracing_are_read_from_their_sentences() -> None:
 
 def test_what_is_not_understood_is_listed_line_by_line() -> None:
     assert left(filled()) == [
-        (18, wording("criticality-was-not-recognized-critical")),
-        (21, wording("max-data-loss-still-has")),
+        (18, "Criticality was not recognized: Critical | High | Medium | Low"),
+        (21, "Max data loss still has a placeholder: {{RPO}}"),
         (40, "Not recognized: The gateway is shared with the other teams."),
         (57, "Unknown row: Colour | blue"),
-        (92, wording("which-action-this-means-was")),
-        (141, wording("topic-queue-still-has-a")),
-        (141, wording("partitions-still-has-a-placeholder")),
-        (141, wording("retention-still-has-a-placeholder")),
-        (141, wording("consumers-still-has-a-placeholder")),
-        (141, wording("producer-still-has-a-placeholder")),
-        (193, wording("this-heading-is-not-one-of")),
+        (92, "The action was not recognized and is kept as a note: Laugh"),
+        (141, "Topic/queue still has a placeholder: {{TOPIC_NAME_2}}"),
+        (141, "Partitions still has a placeholder: {{N}}"),
+        (141, "Retention still has a placeholder: {{RETENTION}}"),
+        (141, "Consumers still has a placeholder: {{CONSUMER_GROUPS}}"),
+        (141, "Producer still has a placeholder: {{PRODUCER_SERVICE}}"),
+        (193, "Not a heading of the template: Costs"),
         (195, "Not recognized: Nothing yet."),
     ]
 
@@ -141,7 +140,7 @@ def test_other_line_ends_make_no_difference(end: str) -> None:
 def test_a_contract_whose_name_is_still_a_placeholder_has_none() -> None:
     found = read("## 3. Service Contracts\n\n### 3.1 Integration: {{NAME}}\n\n**Protocol:** gRPC", "a.md")
     assert found.document == {"contracts": [{"protocol": "grpc"}]}
-    assert left(found) == [(3, wording("integration-still-has-a-placeholder"))]
+    assert left(found) == [(3, "Integration still has a placeholder: {{NAME}}")]
 
 
 def test_the_templates_own_steps_name_the_strategy() -> None:

@@ -7,7 +7,6 @@ import pytest
 
 from registry.importers import ImportOptions, read
 from registry.record.findings import InvalidRecord
-from tests.wording import wording
 
 from .corpus import imported, left, own
 
@@ -66,12 +65,12 @@ def test_a_schema_that_holds_itself_keeps_a_reference_to_its_definitions() -> No
 
 def test_what_has_no_place_is_listed_with_its_line() -> None:
     assert left(imported("orders.openapi.yaml"))[:6] == [
-        (4, wording("the-version-of-an-api-has")),
-        (11, wording("this-server-has-no-complete")),
-        (25, wording("components-schemas-nowhere-is-not")),
-        (25, wording("other-yaml-more-is-another")),
-        (27, wording("application-xml-a-body-is")),
-        (37, wording("no-place-for-parameters-query")),
+        (4, "The version of an API is not part of a design record."),
+        (11, "This server has no complete URL (https://…): enter the base URLs yourself."),
+        (25, "#/components/schemas/Nowhere is not in this file: add it, or remove the reference."),
+        (25, "other.yaml#/More is in another file, which is not fetched. Import both files together."),
+        (27, "application/xml: not imported, because application/json describes the same body."),
+        (37, "These parameters are not part of a contract: query page."),
     ]
 
 
@@ -88,11 +87,11 @@ def test_a_selection_takes_a_tag_or_the_beginning_of_a_path() -> None:
 @pytest.mark.parametrize(
     ("text", "problem"),
     [
-        ('swagger: "1.2"\npaths: {}', wording("line-column-is-swagger-which", 1, 1, "1.2")),
-        ("info: {}\nopenapi: 4.0.0", wording("line-column-names-no-openapi", 2, 1, 3)),
-        ("openapi: 3.1.0\npaths: [a]", wording("line-column-paths-is-not-a", 2, 1)),
-        ('{"openapi": "3.1.0",\n "paths": }', wording("line-column-expecting-value", 2, 11)),
-        ("openapi: 3.1.0\npaths: .inf", wording("line-column-inf-is-not-a", 2, 8)),
+        ('swagger: "1.2"\npaths: {}', "line 1, column 1: is Swagger 1.2, which is not supported"),
+        ("info: {}\nopenapi: 4.0.0", "line 2, column 1: names no OpenAPI version 3"),
+        ("openapi: 3.1.0\npaths: [a]", "line 2, column 1: paths is not a group of fields"),
+        ('{"openapi": "3.1.0",\n "paths": }', "line 2, column 11: expecting value"),
+        ("openapi: 3.1.0\npaths: .inf", "line 2, column 8: .inf is not a number that can be kept"),
     ],
 )
 def test_a_broken_file_is_refused_with_line_and_column(text: str, problem: str) -> None:
@@ -142,7 +141,7 @@ def test_idempotency_tracing_error_codes_and_patience_are_understood() -> None:
         {"status": "401", "action": "alert_and_stop", "notes": "Who are you"},
         {"status": "409", "code": "ALREADY_PAID", "action": "skip_as_duplicate", "notes": "Paid before"},
         {"status": "422", "action": "escalate", "notes": "No"},
-        {"status": "503", "action": "back_off_retry_after", "notes": wording("overloaded-retry-after-says")},
+        {"status": "503", "action": "back_off_retry_after", "notes": "Overloaded. Retry-After says how long to wait."},
         {"status": "4xx", "action": "fix_request"},
         {"status": "5xx", "action": "retry_with_backoff"},
     ]
@@ -150,8 +149,8 @@ def test_idempotency_tracing_error_codes_and_patience_are_understood() -> None:
 
 def test_an_example_that_does_not_fit_and_what_is_deprecated_are_said() -> None:
     assert left(read(RICH)) == [
-        (12, wording("example-does-not-match-its")),
-        (26, wording("get-payments-id-is-marked-as")),
+        (12, "Example does not match its schema: $: 'id' is a required property."),
+        (26, "get-payments-id is marked as deprecated. Consider using another operation."),
     ]
 
 

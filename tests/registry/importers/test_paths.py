@@ -3,8 +3,9 @@ for a contract.
 """
 
 import json
-import time
 from typing import Any
+
+import pytest
 
 from registry.importers import Imported, ImportOptions, read
 
@@ -63,13 +64,12 @@ def test_what_stands_in_another_file_is_named_with_its_line() -> None:
     assert noted(found, "is circular") == [12]
 
 
+@pytest.mark.large_input
 def test_references_that_repeat_much_are_bounded() -> None:
     item = {"get": {"tags": [f"t{n}" for n in range(2_000)], "parameters": [{"name": "a", "in": "query"}] * 500}}
     many = {f"/p{n}": {"$ref": "#/components/pathItems/Big"} for n in range(20_000)}
     text = json.dumps({"openapi": "3.1.0", "paths": many, "components": {"pathItems": {"Big": item}}})
-    begun = time.process_time()
     found = read(text)
-    assert time.process_time() - begun < 5
     assert noted(found, "repeat too much")
 
 

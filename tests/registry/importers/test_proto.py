@@ -4,7 +4,6 @@ import pytest
 
 from registry.importers import read
 from registry.record.findings import InvalidRecord
-from tests.wording import wording
 
 from .corpus import imported, left, own
 
@@ -22,7 +21,10 @@ def test_a_contract_has_one_operation_for_each_rpc() -> None:
         },
         {"name": "price", "path": "/stock.v1.Stock/Price", "summary": "Price(ItemRequest) → Money"},
     ]
-    assert left(found) == [(5, wording("another-file-nothing-is")), (15, wording("money-is-not-declared-in-this"))]
+    assert left(found) == [
+        (5, "Refers to another file, which is not imported."),
+        (15, "Money is not declared in this file."),
+    ]
 
 
 def test_what_is_wrong_is_said_with_line_and_column() -> None:

@@ -8,7 +8,6 @@ import pytest
 from registry.importers import ImportOptions, Sides, guessed_sides, read, with_sides
 from registry.importers.source import read_source
 from registry.record.findings import InvalidRecord
-from tests.wording import wording
 
 from .corpus import imported, own
 from .test_hostile import places, replaced
@@ -93,6 +92,6 @@ def test_thousands_of_operations_are_narrowed_without_hiding_other_notes():
     paths = {f"/v2/r{n // 10}/{n}": {"get": {"tags": [f"t{n // 10}"]}} for n in range(2_500)}
     found = read(json.dumps({"openapi": "3.1.0", "paths": paths}), asked=ImportOptions(only=("t249", "/v2/r1", "typo")))
     assert len(found.document["contracts"][0]["operations"]) == 20
-    assert {wording("more-operations-are-not", "1,980"), wording("no-operation-has-the-tag")} <= {
+    assert {"1,980 more operations are not selected.", "No operation has the tag or path typo."} <= {
         each.text for each in found.left_out
     }

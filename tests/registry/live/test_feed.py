@@ -17,7 +17,6 @@ from registry.services.live import releases
 from tests.api.conftest import Issue
 from tests.api.conftest import issue as issue
 from tests.database import database_url
-from tests.wording import wording
 
 
 class Followed:
@@ -109,7 +108,7 @@ def test_an_older_database_is_refused_until_its_epoch_is_raised(
     with transaction.atomic():
         without_triggers("UPDATE registry_releasecounter SET number = 1")
         without_triggers("DELETE FROM registry_release WHERE number = 2")
-    with pytest.raises(reading.Older, match=wording.pattern("production-is-at-and-was-at", 1, 2)):
+    with pytest.raises(reading.Older, match="production is at 1, and was at 2"):
         followed.look()
     assert followed.snapshot.numbers["production"] == 2
     ReleaseCounter.objects.filter(environment=production.environment).update(epoch=2)
@@ -126,7 +125,7 @@ def test_a_database_that_went_another_way_is_refused_even_when_it_is_ahead(
     production = Release.objects.get(environment__slug="production")
     releases.publish(production.revision, production.environment, by=zoe)
     followed.feed.all_due_at = 0.0
-    with pytest.raises(reading.Older, match=wording.pattern("another-one-than-was-served")):
+    with pytest.raises(reading.Older, match="another one than was served"):
         followed.look()
 
 

@@ -13,7 +13,6 @@ from registry.record.findings import InvalidRecord, Severity
 from registry.record.policy import LIVE_PARTS, Policy
 from registry.rules import check
 from tests import landscape
-from tests.wording import wording
 
 RECORD = parse(landscape.document())
 PLAIN = st.one_of(
@@ -80,19 +79,19 @@ def test_whatever_is_asked_what_is_served_is_within_the_bounds(contracts: dict[s
         (
             "retry",
             {"max_retries": 11},
-            ("contracts[payments-api].policy.retry.max_retries", wording("is-more-than", 10)),
+            ("contracts[payments-api].policy.retry.max_retries", "is more than 10"),
         ),
         (
             "timeouts",
             {"total_ms": 0},
-            ("contracts[payments-api].policy.timeouts.total_ms", wording("is-less-than-2", 1)),
+            ("contracts[payments-api].policy.timeouts.total_ms", "is less than 1"),
         ),
         (
             "rate_limit",
             {"requests_per_minute": 100},
             (
                 "contracts[payments-api].policy.rate_limit.requests_per_minute",
-                wording("calls-a-minute-are-expected", 120, 100),
+                "120 calls a minute are expected, but 100 allowed",
             ),
         ),
         (
@@ -100,13 +99,13 @@ def test_whatever_is_asked_what_is_served_is_within_the_bounds(contracts: dict[s
             {"provider_requests_per_minute": 10_000},
             (
                 "contracts[payments-api].policy.rate_limit.provider_requests_per_minute",
-                wording("is-what-the-provider-does"),
+                "belongs to the provider",
             ),
         ),
         (
             "circuit_breaker",
             {"forced": "ajar"},
-            ("contracts[payments-api].policy.circuit_breaker.forced", wording("is-not-a-state")),
+            ("contracts[payments-api].policy.circuit_breaker.forced", "is not a state"),
         ),
         ("errors", {"x": 1}, ("contracts[payments-api].policy.errors", "cannot be overridden")),
     ],
@@ -126,7 +125,7 @@ def test_a_patch_of_nothing_is_refused(patch: dict[str, Any]) -> None:
 
 
 def test_values_that_are_there_already_change_nothing() -> None:
-    with pytest.raises(InvalidRecord, match=wording.pattern("are-as-they-were")):
+    with pytest.raises(InvalidRecord, match="are unchanged"):
         overridden(RECORD, "production", {"contracts": {"payments-api": {"retry": {"max_retries": 2}}}})
 
 

@@ -14,7 +14,6 @@ from registry.monitoring.synthetic_requests import (
     trigger_of,
 )
 from registry.record import DesignRecord
-from tests.wording import wording
 
 BASE = [{"environment": "production", "url": "https://api.example.com/v1/"}]
 NOON = datetime(2026, 3, 1, 12, 0, 30, tzinfo=UTC)
@@ -91,11 +90,21 @@ def test_graphql_is_asked_what_every_server_answers() -> None:
 @pytest.mark.parametrize(
     ("contract", "environment", "path", "why"),
     [
-        ({"name": "other"}, "production", "/", wording("no-such-contract")),
-        ({"protocol": "amqp"}, "production", "", wording("no-amqp-broker")),
-        ({"protocol": "file", "definition": {"location": "file:///srv"}}, "staging", "", wording("unknown-location")),
-        ({}, "staging", "/", wording("no-base-url")),
-        ({}, "production", "", wording("no-get-operation")),
+        ({"name": "other"}, "production", "/", "The approved version has no contract orders."),
+        (
+            {"protocol": "amqp"},
+            "production",
+            "",
+            "There is no RabbitMQ broker in production. An administrator can add one.",
+        ),
+        (
+            {"protocol": "file", "definition": {"location": "file:///srv"}},
+            "staging",
+            "",
+            "The location must start with sftp://, ftps://, ftp://, s3:// or https://.",
+        ),
+        ({}, "staging", "/", "The contract has no base URL for staging."),
+        ({}, "production", "", "The contract has no GET operation without parameters. Enter a path."),
     ],
     ids=["contract", "broker", "location", "environment", "path"],
 )

@@ -5,7 +5,7 @@ from collections.abc import Sequence
 from pathlib import Path
 
 from registry.monitoring import RENDERINGS, Place, Subject
-from tests.programs import installed
+from tests.programs import find_program
 from tests.server.test_alerts import promtool
 
 PLACES = (Place("local", False), Place("production", True), Place("staging", False))
@@ -31,7 +31,7 @@ def accept(folder: Path, *, test: bool = True) -> None:
 
 def amtool(file: Path) -> None:
     """Run `amtool check-config`. Skip the test if it isn't installed."""
-    binary = installed("amtool", package="prometheus-alertmanager", required_by="REQUIRE_PROMTOOL")
+    binary = find_program("amtool")
     # Debian 12 has Alertmanager 0.25, which doesn't support `url_file` for webhooks yet.
     text = file.read_text(encoding="utf-8")
     file.write_text(text.replace(' url_file: "/', ' url: "https://example.com/'), encoding="utf-8")

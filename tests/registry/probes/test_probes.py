@@ -20,7 +20,6 @@ from registry.record import DesignRecord
 from server.processes import free_port
 from tests.registry.dead_letters.brokers import servers
 from tests.registry.dialects.certificates import Authority
-from tests.wording import wording
 
 Check = Callable[..., str]
 LOOPBACK = (ip_network("127.0.0.0/8"),)
@@ -132,7 +131,7 @@ def test_websocket(check: Check, authority: Authority) -> None:
         problem = check("websocket", url, "/greeting", "abc", frames=[number])
         assert "$.state" in problem and "private" not in problem
         assert "ConnectionClosed" in check("websocket", url, "/closing", "abc")
-        assert check("websocket", url, "/silent", "abc", read_ms=300) == wording("no-response-within-ms", 300)
+        assert check("websocket", url, "/silent", "abc", read_ms=300) == "No response within 300 ms."
         assert "401" in check("websocket", url) and "401" in check("rest", url, "/")
         assert check("websocket", url, "/moved", "abc") and "/elsewhere" not in paths
         problem = check("rest", url, "/", "private\nlines")

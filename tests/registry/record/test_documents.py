@@ -9,7 +9,6 @@ from registry.record import SECTIONS, DesignRecord, documents
 from registry.record.base import in_words, seconds, unit_of
 from registry.record.documents import part_type
 from registry.record.findings import InvalidRecord, Problem
-from tests.wording import wording
 
 
 def problems_of(document: object) -> list[Problem]:
@@ -56,13 +55,13 @@ def test_numbers_in_yaml_become_decimal_text() -> None:
     [
         (
             {"overview": {"tpye": "rest"}},
-            Problem("overview.tpye", wording("is-not-a-field-of-a"), "Did you mean type?"),
+            Problem("overview.tpye", "is not a field of a design record", "Did you mean type?"),
         ),
         (
             {"overview": {"criticality": "urgent"}},
             Problem(
                 "overview.criticality",
-                wording("is-not-one-of-the-choices"),
+                "is not one of the choices",
                 "Choose 'critical', 'high', 'medium' or 'low'.",
             ),
         ),
@@ -70,13 +69,13 @@ def test_numbers_in_yaml_become_decimal_text() -> None:
             {"sla": {"rto": "15m"}},
             Problem(
                 "sla.rto",
-                wording("is-not-an-iso-8601-duration"),
-                wording("write-pt15m-for-minutes-pt4h", 15, 4, 7),
+                "is not an ISO 8601 duration",
+                "Write PT15M for 15 minutes, PT4H for 4 hours, P7D for 7 days.",
             ),
         ),
         (
             {"sla": {"availability_percent": "101"}},
-            Problem("sla.availability_percent", "cannot be more than 100", wording("write-a-number-from-to", 0, 100)),
+            Problem("sla.availability_percent", "cannot be more than 100", "Write a number from 0 to 100."),
         ),
         (
             {"contracts": [{"name": "api", "policy": {"retry": {"max_retries": 99}}}]},
@@ -87,30 +86,30 @@ def test_numbers_in_yaml_become_decimal_text() -> None:
             Problem(
                 "contracts[api].policy.retry.max_retries",
                 "is not a whole number",
-                wording("write-digits-only-such-as", 3),
+                "Write digits only, such as 3.",
             ),
         ),
         (
             {"contracts": [{"operations": [{"summary": "a\0b"}]}]},
             Problem(
                 "contracts[#1].operations[#1].summary",
-                wording("contains-a-character-that-cannot"),
+                "contains a character that cannot be displayed (U+0000)",
                 "Remove that character.",
             ),
         ),
         (
             {"overview": {"purpose": "\ud800"}},
-            Problem("overview.purpose", wording("is-not-valid-unicode-text"), wording("type-it-again-half-a")),
+            Problem("overview.purpose", "is not valid Unicode text", "Type it again; half a character was pasted."),
         ),
         ({"contracts": {"name": "api"}}, Problem("contracts", "is not a list", "Write a list.")),
-        ({"overview": "text"}, Problem("overview", "is not a group of fields", wording("write-named-fields-below-it"))),
+        ({"overview": "text"}, Problem("overview", "is not a group of fields", "Write named fields below it.")),
         (
             {"contracts": [{"idempotent": "yes"}]},
             Problem("contracts[#1].idempotent", "is neither yes nor no", "Write true or false."),
         ),
         (
             {"parties": [{}] * 201},
-            Problem("parties", "has more than 200 items", wording("split-the-integration-in-two")),
+            Problem("parties", "has more than 200 items", "Split the integration in two."),
         ),
     ],
 )
@@ -119,13 +118,13 @@ def test_a_value_that_cannot_be_kept_names_its_field_and_the_mend(document: obje
 
 
 def test_something_else_than_a_mapping_is_refused() -> None:
-    assert problems_of(["overview"])[0].message == wording("is-not-a-design-record")
+    assert problems_of(["overview"])[0].message == "is not a design record"
 
 
 def test_a_document_of_many_megabytes_is_refused() -> None:
     example = "x" * 190_000
     document = {"events": [{"name": f"order.N{number}", "example": example} for number in range(12)]}
-    assert wording("the-limit-is", "2,000,000") in problems_of(document)[0].message
+    assert "the limit is 2,000,000" in problems_of(document)[0].message
 
 
 def test_lines_of_pasted_text_end_as_on_unix() -> None:

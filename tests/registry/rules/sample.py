@@ -7,7 +7,6 @@ from typing import Any
 from registry.record import documents
 from registry.record.findings import Finding
 from registry.rules import Catalog, check
-from tests.wording import wording
 
 CATALOG = Catalog(
     systems=frozenset({"order-service", "payment-service"}),
@@ -165,7 +164,7 @@ SAMPLE: dict[str, Any] = {
         "strategy": "processed_events",
         "store": "processed_events in orders-db",
         "window": "P14D",
-        "notes": wording("the-event-id-is-inserted-first"),
+        "notes": "The event id is inserted first, under a unique key.",
     },
     "consistency": {"model": "eventual", "max_lag_seconds": 60},
     "saga": {
@@ -182,7 +181,7 @@ SAMPLE: dict[str, Any] = {
             {"name": "production", "purpose": "Synthetic monitoring", "trigger": "Every 5 minutes"},
         ],
         "scenarios": [
-            {"title": wording("an-order-is-paid"), "kind": "happy", "expected": "One payment.", "how_verified": "Pact"},
+            {"title": "An order is paid", "kind": "happy", "expected": "One payment.", "how_verified": "Pact"},
             {
                 "title": "Provider returns 500",
                 "kind": "error",

@@ -14,7 +14,6 @@ from registry.record.findings import Finding, Other, Severity
 from registry.rules import ACROSS, RULES, Facts, Landscape, Owner, check_across, facts, survey
 from registry.rules.across import MAX_OTHERS, MIRRORS
 from tests.strategies import records
-from tests.wording import wording
 
 W, H = Severity.WARNING, Severity.HINT
 Said = tuple[str, Severity, str, str, str, list[str]]
@@ -83,7 +82,7 @@ CASES: list[tuple[dict[str, DesignRecord], list[Said]]] = [
                 W,
                 "contracts[orders-payments].policy.retry.max_retries",
                 "4 attempts × 3 × 4 = 48 calls reach ledger at worst: shop → orders → payments → ledger.",
-                wording("retry-in-only-one-place-of", 16),
+                "Retry in only one place of a chain. Without retries here, 16 calls reach ledger.",
                 ["1.0 of above", "draft 1.0 of draft-below"],
             )
         ],
@@ -103,7 +102,7 @@ CASES: list[tuple[dict[str, DesignRecord], list[Said]]] = [
                 W,
                 "contracts[orders-payments].policy.environments[eu].retry.max_retries",
                 "4 attempts × 5 = 20 calls reach ledger at worst in eu: orders → payments → ledger.",
-                wording("retry-in-only-one-place-of", 5),
+                "Retry in only one place of a chain. Without retries here, 5 calls reach ledger.",
                 ["1.0 of below"],
             )
         ],
@@ -118,8 +117,9 @@ CASES: list[tuple[dict[str, DesignRecord], list[Said]]] = [
                 "chain-budget",
                 W,
                 "contracts[shop-orders].policy.timeouts.total_ms",
-                wording("the-call-ends-after-ms-but", "2,000", "7,500"),
-                wording("raise-the-timeout-above-ms-or", "7,500"),
+                "The call ends after 2,000 ms, but orders may take 7,500 ms for its call of payments: shop → "
+                "orders → payments.",
+                "Raise the timeout above 7,500 ms, or shorten the calls of below.",
                 ["1.0 of below"],
             )
         ],
@@ -136,8 +136,9 @@ CASES: list[tuple[dict[str, DesignRecord], list[Said]]] = [
                 "chain-impatient",
                 W,
                 "contracts[payments-ledger].policy.timeouts.total_ms",
-                wording("this-call-may-take-ms-but", "7,500", "2,000", 1),
-                wording("use-less-than-ms-or-agree", "2,000"),
+                "This call may take 7,500 ms, but shop waits 2,000 ms for orders, and 1 other times out too: "
+                "shop → orders → payments → ledger.",
+                "Use less than 2,000 ms, or agree on a longer timeout with above.",
                 ["1.0 of above", "draft 1.0 of draft-open", "1.0 of app"],
             )
         ],
@@ -154,7 +155,7 @@ CASES: list[tuple[dict[str, DesignRecord], list[Said]]] = [
                 W,
                 "contracts[orders-stock].provider",
                 "Circular calls: orders → stock → prices → orders.",
-                wording("break-the-circle-with-an-event"),
+                "Replace one of the calls with an event, or explain why these operations never call each other.",
                 ["1.0 of one", "1.0 of two"],
             )
         ],
@@ -166,8 +167,8 @@ CASES: list[tuple[dict[str, DesignRecord], list[Said]]] = [
                 "chain-circle",
                 H,
                 "contracts[orders-stock].provider",
-                wording("calls-come-back-to-where-they"),
-                wording("break-the-circle-with-an-event"),
+                "Circular calls: orders → stock → orders.",
+                "Replace one of the calls with an event, or explain why these operations never call each other.",
                 [],
             )
         ],
@@ -184,7 +185,7 @@ CASES: list[tuple[dict[str, DesignRecord], list[Said]]] = [
                 W,
                 "overview.criticality",
                 "This is critical, but depends on weak, which is low: shop → orders → payments → fraud.",
-                wording("have-weak-raised-or-do-without"),
+                "Raise the criticality of weak, or make sure this integration works while it is down.",
                 ["1.0 of middle", "1.0 of weak"],
             )
         ],
@@ -200,7 +201,7 @@ CASES: list[tuple[dict[str, DesignRecord], list[Said]]] = [
                 H,
                 "overview.criticality",
                 "This is low, but strong, which is high, depends on it: shop → orders → fraud.",
-                wording("raise-it-or-agree-with-strong"),
+                "Raise the criticality, or agree that strong works while this integration is down.",
                 ["1.0 of strong"],
             )
         ],
@@ -217,8 +218,8 @@ CASES: list[tuple[dict[str, DesignRecord], list[Said]]] = [
                 "provider-oversubscribed",
                 W,
                 "contracts[orders-payments].policy.rate_limit.requests_per_minute",
-                wording("contracts-may-send-payments", 3, "1,300", 600, "1,200"),
-                wording("agree-on-shares-or-on-a"),
+                "3 contracts may send payments 1,300 calls a minute together, 600 of them here. The limit is 1,200.",
+                "Agree on shares, or on a higher limit.",
                 ["1.0 of app", "1.0 of desk"],
             )
         ],
@@ -233,8 +234,8 @@ CASES: list[tuple[dict[str, DesignRecord], list[Said]]] = [
                 "provider-oversubscribed",
                 H,
                 "contracts[orders-payments].policy.rate_limit.requests_per_minute",
-                wording("contracts-may-send-payments", 2, "1,300", 600, "1,200"),
-                wording("say-whether-the-provider"),
+                "2 contracts may send payments 1,300 calls a minute together, 600 of them here. The limit is 1,200.",
+                "State whether the provider's limit is shared by all consumers. If so, agree on shares.",
                 ["1.0 of app"],
             )
         ],
@@ -253,7 +254,7 @@ CASES: list[tuple[dict[str, DesignRecord], list[Said]]] = [
                 W,
                 f"topics[orders.events].{field}",
                 f"orders.events {message}.",
-                wording("see-what-the-broker-has-and"),
+                "Check the topic on the broker and correct the wrong record.",
                 others,
             )
             for field, message, others in (
@@ -281,8 +282,8 @@ CASES: list[tuple[dict[str, DesignRecord], list[Said]]] = [
                 "event-schema-differs",
                 W,
                 "events[order.PLACED].data_schema",
-                wording("com-example-order-placed-v1-has"),
-                wording("copy-the-publishers-schema-or"),
+                "com.example.order.placed.v1 has a different schema in other and unread.",
+                "Copy the publisher's schema, or give the changed event a type of its own.",
                 ["1.0 of other", "1.0 of unread"],
             )
         ],
@@ -304,7 +305,7 @@ def test_every_rule_across_integrations_has_its_case_and_never_stops_a_submissio
 
 
 SILENT = {
-    wording("two-places-that-retry-twice"): (calls("a", "b", retries=2), calls("b", "c", retries=2)),
+    "two places that retry twice": (calls("a", "b", retries=2), calls("b", "c", retries=2)),
     "the one that does not retry": (calls("a", "b", retries=0), calls("b", "c", retries=9)),
     "a queue in between": (calls("a", "b", retries=9, protocol="amqp"), calls("b", "c", retries=9)),
     "time enough": (calls("a", "b", total=9_000), calls("b", "c", total=9_000)),
@@ -380,5 +381,5 @@ def test_any_records_can_be_compared_and_every_finding_points_at_a_field(drawn: 
 
 def test_a_finding_without_others_is_what_it_was() -> None:
     assert Finding("a", W, "", "", "").others == ()
-    assert Other("orders-to-stock", "0.2", "in_review", "").title == wording("in-review-of-orders-to-stock", "0.2")
+    assert Other("orders-to-stock", "0.2", "in_review", "").title == "in review, 0.2 of orders-to-stock"
     assert copy.copy(Other("a", "1.2", "approved", "")).title == "1.2 of a"

@@ -7,7 +7,6 @@ import pytest
 from registry.record.findings import Finding
 from registry.rules import ACROSS, RULES
 from registry.rules.completeness import TABLE
-from tests.wording import wording
 
 from .sample import findings_of
 
@@ -23,13 +22,13 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
                 "invisible-characters",
                 "overview.purpose",
                 "Contains zero width space (U+200B) at character 5.",
-                wording("delete-it-or-type-the"),
+                "Delete it, or type the text again.",
             )
         ],
     ),
     (
         {"parties.1.role": "consumer"},
-        [("side-missing", "parties", wording("no-party-is-the-provider"), wording("add-the-provider-its-system"))],
+        [("side-missing", "parties", "No party is the provider.", "Add the provider: its system, team and contact.")],
     ),
     (
         {"contracts.0.policy.retry.strategy": "explicit", "contracts.0.policy.retry.delays_ms": [200]},
@@ -37,8 +36,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "retry-delays-count",
                 "contracts[payments-api].policy.retry.delays_ms",
-                wording("delay-for-retries", 1, 2),
-                wording("list-or-set-max-retries-to", 2, 1),
+                "1 delay for 2 retries.",
+                "List 2, or set max retries to 1.",
             )
         ],
     ),
@@ -48,8 +47,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "retry-delays-unused",
                 "contracts[payments-api].policy.retry.delays_ms",
-                wording("the-strategy-is-exponential", 200, 400),
-                wording("remove-the-delays-or-choose"),
+                "The strategy is exponential and does not use the delays 200 and 400 ms.",
+                "Remove the delays, or choose the explicit strategy.",
             )
         ],
     ),
@@ -59,8 +58,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "retry-delay-range",
                 "contracts[payments-api].policy.retry.delays_ms",
-                wording("contains-ms", 0),
-                wording("write-delays-from-to-ms", 1, "86,400,000"),
+                "Contains 0 ms.",
+                "Write delays from 1 to 86,400,000 ms.",
             )
         ],
     ),
@@ -70,8 +69,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "retry-delays-shrink",
                 "contracts[payments-api].policy.retry.delays_ms",
-                wording("the-wait-of-ms-follows-one", 400, 800),
-                wording("put-the-delays-in-growing"),
+                "The wait of 400 ms follows one of 800 ms.",
+                "Put the delays in ascending order.",
             )
         ],
     ),
@@ -81,8 +80,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "retry-base-delay",
                 "contracts[payments-api].policy.retry.base_delay_ms",
-                wording("retries-exponential-but-no", 2),
-                wording("state-the-wait-before-the", 200),
+                "2 retries, exponential, but no base delay.",
+                "State the wait before the first retry, such as 200 ms.",
             )
         ],
     ),
@@ -92,8 +91,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "retry-multiplier",
                 "contracts[payments-api].policy.retry.multiplier",
-                wording("waits-are-multiplied-by-so", 1),
-                wording("choose-a-multiplier-above-such", 1, 2),
+                "Waits are multiplied by 1, so they do not grow.",
+                "Choose a multiplier above 1, such as 2, or the fixed strategy.",
             )
         ],
     ),
@@ -103,8 +102,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "retry-cap-below-base",
                 "contracts[payments-api].policy.retry.max_delay_ms",
-                wording("the-maximum-delay-is-ms-but", 100, 200),
-                wording("raise-the-maximum-delay-or"),
+                "The maximum delay is 100 ms, but the first wait is 200 ms.",
+                "Raise the maximum delay or lower the base delay.",
             )
         ],
     ),
@@ -114,8 +113,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "retry-no-jitter",
                 "contracts[payments-api].policy.retry.jitter",
-                wording("every-caller-waits-equally"),
-                wording("choose-full-or-equal-jitter"),
+                "All callers wait equally long, so they retry at the same time.",
+                "Choose full or equal jitter.",
             )
         ],
     ),
@@ -125,8 +124,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "retry-many",
                 "contracts[payments-api].policy.retry.max_retries",
-                wording("retries-turn-each-call-into-up", 9, 10),
-                wording("use-or-fewer-and-a-queue", 5),
+                "9 retries turn each call into up to 10 calls while the provider is failing.",
+                "Use 5 or fewer, and a queue for work that must succeed in the end.",
             )
         ],
     ),
@@ -136,8 +135,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "retry-grpc-attempts",
                 "contracts[payments-api].policy.retry.max_retries",
-                wording("retries-are-attempts-grpc", 5, 6, 5),
-                wording("use-retries-or-fewer", 4),
+                "5 retries are 6 attempts; gRPC makes at most 5.",
+                "Use 4 retries or fewer.",
             )
         ],
     ),
@@ -147,14 +146,14 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "retry-unsafe",
                 "contracts[payments-api].policy.retry.max_retries",
-                wording("post-payments-is-retried-up-to-times", 2),
-                wording("make-the-provider-support-an", 0),
+                "POST /payments is retried up to 2 times, but is not idempotent.",
+                "Make the provider support an idempotency key, or set max retries to 0.",
             ),
             (
                 "retry-unsafe",
                 "contracts[payments-api].policy.environments[staging].retry.max_retries",
-                wording("post-payments-is-retried-once-2"),
-                wording("make-the-provider-support-an", 0),
+                "POST /payments is retried once, but is not idempotent.",
+                "Make the provider support an idempotency key, or set max retries to 0.",
             ),
         ],
     ),
@@ -164,14 +163,14 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "retry-without-key",
                 "contracts[payments-api].policy.retry.max_retries",
-                wording("post-payments-is-retried-up-to", 2),
-                wording("name-the-header-such-as"),
+                "POST /payments is retried up to 2 times, but no idempotency header is named.",
+                "Name the header, such as Idempotency-Key.",
             ),
             (
                 "retry-without-key",
                 "contracts[payments-api].policy.environments[staging].retry.max_retries",
-                wording("post-payments-is-retried-once"),
-                wording("name-the-header-such-as"),
+                "POST /payments is retried once, but no idempotency header is named.",
+                "Name the header, such as Idempotency-Key.",
             ),
         ],
     ),
@@ -181,8 +180,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "retry-forbidden",
                 "contracts[payments-api].policy.retry.retry_on_statuses",
-                wording("is-retried-but-for-the-error", 400, 400),
-                wording("remove-from-the-list-or-change", 400),
+                "400 is retried, but for 400 the error table says “Log, do not retry: fix the request”.",
+                "Remove 400 from the list, or change its action in the error table.",
             )
         ],
     ),
@@ -192,8 +191,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "retry-credentials",
                 "contracts[payments-api].policy.retry.retry_on_statuses",
-                wording("is-retried-up-to-times-and", 401, 2),
-                wording("remove-and-give-it-the-action", 401),
+                "401 is retried up to 2 times and once more with new credentials.",
+                "Remove 401 and give it the action “refresh credentials, retry once” in the error table.",
             )
         ],
     ),
@@ -203,8 +202,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "retry-credentials",
                 "contracts[payments-api].policy.retry.retry_on_statuses",
-                wording("is-retried-up-to-times-new", 401, 2),
-                wording("remove-and-give-it-the-action", 401),
+                "401 is retried up to 2 times; new credentials are tried once.",
+                "Remove 401 and give it the action “refresh credentials, retry once” in the error table.",
             )
         ],
     ),
@@ -219,8 +218,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "retry-credentials",
                 "contracts[payments-api].policy.retry.retry_on_statuses",
-                wording("is-retried-once-and-once-more", 401),
-                wording("remove-and-give-it-the-action", 401),
+                "401 is retried once and once more with new credentials.",
+                "Remove 401 and give it the action “refresh credentials, retry once” in the error table.",
             )
         ],
     ),
@@ -230,8 +229,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "retry-fail-fast",
                 "contracts[payments-api].policy.retry.retry_on_statuses",
-                wording("retried-while-the-breaker-is", 500, 502, 503),
-                wording("leave-it-if-that-is-meant"),
+                "Retried while the breaker is closed, failing at once while it is open: 500, 502 and 503.",
+                "Ignore this if it is intended, or remove them from the list.",
             )
         ],
     ),
@@ -241,8 +240,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "retry-promised",
                 "contracts[payments-api].policy.retry.retry_on_statuses",
-                wording("the-error-table-retries-but", 429),
-                wording("add-to-the-list-or-change", 429),
+                "The error table retries 429, but the list does not contain it.",
+                "Add 429 to the list, or change its action in the error table.",
             )
         ],
     ),
@@ -252,8 +251,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "retry-client-error",
                 "contracts[payments-api].policy.retry.retry_on_statuses",
-                wording("is-a-client-error-repeating", 404),
-                wording("remove-or-explain-it-in-the", 404),
+                "404 is a client error. Repeating the request doesn't help.",
+                "Remove 404, or explain it in the error table.",
             )
         ],
     ),
@@ -263,8 +262,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "retry-success",
                 "contracts[payments-api].policy.retry.retry_on_statuses",
-                wording("is-not-an-error-status", 202),
-                wording("remove-from-the-list", 202),
+                "202 is not an error status.",
+                "Remove 202 from the list.",
             )
         ],
     ),
@@ -274,8 +273,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "retry-statuses-without-http",
                 "contracts[payments-api].policy.retry.retry_on_statuses",
-                wording("the-protocol-amqp-has-no-http"),
-                wording("remove-them-use-the-error"),
+                "The protocol amqp has no HTTP statuses.",
+                "Remove them; use the error table.",
             )
         ],
     ),
@@ -285,8 +284,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "budget-exceeded",
                 "contracts[payments-api].policy.timeouts.total_ms",
-                wording("attempts-of-ms-and-waits-of", 3, "2,000", 600, "6,600", "5,000"),
-                wording("raise-the-total-to-ms-shorten", "6,600"),
+                "3 attempts of 2,000 ms and waits of 600 ms come to 6,600 ms, more than the total of 5,000 ms.",
+                "Raise the total to 6,600 ms, shorten the attempts, or make fewer retries.",
             )
         ],
     ),
@@ -296,8 +295,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "attempt-above-total",
                 "contracts[payments-api].policy.retry.attempt_timeout_ms",
-                wording("one-attempt-may-take-ms-but", "2,000", "1,500"),
-                wording("lower-the-attempt-timeout-to", "1,500"),
+                "One attempt may take 2,000 ms, but the whole call only 1,500 ms.",
+                "Lower the attempt timeout to 1,500 ms or less, or raise the total.",
             )
         ],
     ),
@@ -307,8 +306,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "read-above-total",
                 "contracts[payments-api].policy.timeouts.read_ms",
-                wording("the-read-timeout-of-ms-is", "2,000", "1,500"),
-                wording("lower-it-to-ms-or-less", "1,500"),
+                "The read timeout of 2,000 ms is longer than the total of 1,500 ms.",
+                "Lower it to 1,500 ms or less, or raise the total.",
             )
         ],
     ),
@@ -318,8 +317,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "connect-above-total",
                 "contracts[payments-api].policy.timeouts.connect_ms",
-                wording("the-connect-timeout-of-ms-is-longer", 500, 400),
-                wording("lower-it-below-ms", 400),
+                "The connect timeout of 500 ms is longer than the total of 400 ms.",
+                "Lower it below 400 ms.",
             )
         ],
     ),
@@ -329,8 +328,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "connect-above-read",
                 "contracts[payments-api].policy.timeouts.connect_ms",
-                wording("the-connect-timeout-of-ms-is", "3,000", "2,000"),
-                wording("lower-it-within-one-network-ms", 500),
+                "The connect timeout of 3,000 ms is longer than the read timeout of 2,000 ms.",
+                "Lower it; within one network, 500 ms is enough.",
             )
         ],
     ),
@@ -340,8 +339,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "attempt-below-read",
                 "contracts[payments-api].policy.retry.attempt_timeout_ms",
-                wording("an-attempt-ends-after-ms", "1,000", "2,000"),
-                wording("raise-it-to-ms-or-more", "2,000"),
+                "An attempt ends after 1,000 ms, before the read timeout of 2,000 ms.",
+                "Raise it to 2,000 ms or more, or lower the read timeout.",
             )
         ],
     ),
@@ -351,8 +350,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "total-below-latency",
                 "contracts[payments-api].policy.timeouts.total_ms",
-                wording("calls-end-after-ms-but-the", "8,000", "9,000"),
-                wording("raise-the-total-above-ms-or", "9,000"),
+                "Calls end after 8,000 ms, but the promised p99 is 9,000 ms.",
+                "Raise the total above 9,000 ms, or promise a lower p99.",
             )
         ],
     ),
@@ -362,8 +361,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "attempt-below-latency",
                 "contracts[payments-api].policy.retry.attempt_timeout_ms",
-                wording("attempts-end-after-ms-but-the", "2,000", "2,500"),
-                wording("raise-the-attempt-timeout", "2,500"),
+                "Attempts end after 2,000 ms, but the promised p99 is 2,500 ms.",
+                "Raise the attempt timeout above 2,500 ms.",
             )
         ],
     ),
@@ -373,8 +372,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "breaker-never-opens",
                 "contracts[payments-api].policy.circuit_breaker.minimum_calls",
-                wording("calls-a-minute-put-in-a", 30, 15, 30, 20),
-                wording("use-or-a-longer-window", 7),
+                "30 calls a minute put 15 in a window of 30 s; the breaker needs 20.",
+                "Use 7 or a longer window.",
             )
         ],
     ),
@@ -384,8 +383,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "breaker-minimum-missing",
                 "contracts[payments-api].policy.circuit_breaker.minimum_calls",
-                wording("no-minimum-is-stated-common", 100, 60),
-                wording("state-it-such-as", 30),
+                "No minimum is stated; common libraries then wait for 100 calls. About 60 are expected in the window.",
+                "State it, such as 30.",
             )
         ],
     ),
@@ -395,8 +394,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "breaker-hair-trigger",
                 "contracts[payments-api].policy.circuit_breaker.minimum_calls",
-                wording("the-breaker-opens-after-a"),
-                wording("use-or-more-such-as", 2, 10),
+                "The breaker opens after a single failed call.",
+                "Use 2 or more, such as 10.",
             )
         ],
     ),
@@ -406,8 +405,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "breaker-all-must-fail",
                 "contracts[payments-api].policy.circuit_breaker.failure_percent",
-                wording("one-success-in-the-window"),
-                wording("use-less-such-as", 50),
+                "One success in the window keeps the breaker closed.",
+                "Use less, such as 50.",
             )
         ],
     ),
@@ -417,7 +416,7 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "breaker-alert-never",
                 "contracts[payments-api].policy.circuit_breaker.alert_after_seconds",
-                wording("the-alert-waits-for-s-but", 60, 30),
+                "The alert waits for 60 s, but the breaker is open for 30 s at a time.",
                 "For alerts of your own, use 30 s or less.",
             )
         ],
@@ -428,8 +427,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "breaker-window-short",
                 "contracts[payments-api].policy.circuit_breaker.window_seconds",
-                wording("the-window-is-s-two-attempts", 3, "4,000"),
-                wording("use-s-or-more", 4),
+                "The window is 3 s; two attempts may take 4,000 ms.",
+                "Use 4 s or more.",
             )
         ],
     ),
@@ -439,8 +438,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "breaker-one-call",
                 "contracts[payments-api].policy.circuit_breaker.minimum_calls",
-                wording("one-call-makes-up-to-attempts", 3, 3),
-                wording("use-more-than", 3),
+                "One call makes up to 3 attempts; the breaker decides after 3.",
+                "Use more than 3.",
             )
         ],
     ),
@@ -450,8 +449,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "burst-below-rate",
                 "contracts[payments-api].policy.rate_limit.burst_per_second",
-                wording("a-second-are-a-minute-below", 4, 240, 300),
-                wording("use-or-more", 5),
+                "4 a second are 240 a minute, below 300.",
+                "Use 5 or more.",
             )
         ],
     ),
@@ -461,8 +460,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "burst-above-rate",
                 "contracts[payments-api].policy.rate_limit.burst_per_second",
-                wording("a-second-are-more-than-in", 400, 300),
-                wording("use-less-than", 300),
+                "400 a second are more than 300 in a minute.",
+                "Use less than 300.",
             )
         ],
     ),
@@ -472,8 +471,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "quota-unreachable",
                 "contracts[payments-api].policy.rate_limit.daily_quota",
-                wording("a-minute-are-a-day-the", 300, "432,000", "1,000,000"),
-                wording("use-less-than-or-leave-the", "432,000"),
+                "300 a minute are 432,000 a day; the quota is 1,000,000.",
+                "Use less than 432,000, or leave the quota out.",
             )
         ],
     ),
@@ -483,8 +482,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "quota-in-minutes",
                 "contracts[payments-api].policy.rate_limit.daily_quota",
-                wording("at-a-minute-last-minutes", 300, "6,000", 20),
-                wording("raise-the-quota-or-lower-the"),
+                "At 300 a minute 6,000 last 20 minutes.",
+                "Raise the quota or lower the rate.",
             )
         ],
     ),
@@ -494,8 +493,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "quota-below-load",
                 "contracts[payments-api].policy.rate_limit.daily_quota",
-                wording("calls-a-minute-are-in-eight", 120, "57,600", "50,000"),
-                wording("raise-the-quota-or-correct-the"),
+                "120 calls a minute are 57,600 in eight hours, more than the quota of 50,000.",
+                "Raise the quota, or correct the expected calls.",
             )
         ],
     ),
@@ -505,8 +504,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "limit-below-load",
                 "contracts[payments-api].policy.rate_limit.requests_per_minute",
-                wording("calls-a-minute-are-expected-but", 120, 100),
-                wording("allow-more-than-or-correct-the", 120),
+                "120 calls a minute are expected, but 100 allowed.",
+                "Allow more than 120, or correct the expected calls.",
             )
         ],
     ),
@@ -516,8 +515,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "limit-above-provider",
                 "contracts[payments-api].policy.rate_limit.requests_per_minute",
-                wording("a-minute-are-allowed-but-the", 300, 200),
-                wording("use-or-less", 200),
+                "300 a minute are allowed, but the provider accepts 200.",
+                "Use 200 or less.",
             )
         ],
     ),
@@ -527,8 +526,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "retries-above-provider",
                 "contracts[payments-api].policy.rate_limit.requests_per_minute",
-                wording("with-retries-a-minute-become", 2, 300, 900, 600),
-                wording("use-a-minute-or-fewer-retries", 200),
+                "With 2 retries 300 a minute become 900; 600 are accepted.",
+                "Use 200 a minute, or fewer retries.",
             )
         ],
     ),
@@ -538,8 +537,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "limit-unhandled",
                 "contracts[payments-api].policy.rate_limit.requests_per_minute_action",
-                wording("calls-beyond-the-limit-get-but", 429),
-                wording("add-with-back-off-as-retry", 429),
+                "Calls beyond the limit get 429, but the error table has no row for it.",
+                "Add 429 with “back off as Retry-After says” to the error table.",
             )
         ],
     ),
@@ -549,8 +548,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "wait-above-total",
                 "contracts[payments-api].policy.rate_limit.requests_per_minute_action",
-                wording("a-call-may-wait-up-to", "60,000", "8,000"),
-                wording("reject-with-retry-after"),
+                "A call may wait up to 60,000 ms for a free slot, but may take 8,000 ms in all.",
+                "Reject with Retry-After instead.",
             )
         ],
     ),
@@ -560,8 +559,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "protocol-unfit",
                 "contracts[payments-api].protocol",
-                wording("the-integration-is-synchronous"),
-                wording("correct-one-of-the-two"),
+                "The integration is synchronous, but the protocol is file.",
+                "Correct one of the two.",
             )
         ],
     ),
@@ -571,8 +570,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "file-contract-missing",
                 "contracts",
-                wording("the-integration-is-file-based"),
-                wording("add-one-with-the-protocol-file"),
+                "The integration is file-based, but has no contract for files.",
+                "Add one with the protocol file.",
             )
         ],
     ),
@@ -582,8 +581,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "same-system-twice",
                 "contracts[payments-api].provider",
-                wording("order-service-is-both-consumer"),
-                wording("name-the-other-system"),
+                "order-service is both consumer and provider.",
+                "Name the other system.",
             )
         ],
     ),
@@ -593,8 +592,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "idempotency-header-twice",
                 "contracts[payments-api].idempotency_header",
-                wording("the-contract-says-idempotency"),
-                wording("use-one-name"),
+                "The contract says Idempotency-Key, an operation says X-Idempotency-Key.",
+                "Use one name.",
             )
         ],
     ),
@@ -604,7 +603,7 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "idempotency-header-unstated",
                 "contracts[payments-api].idempotency_header",
-                wording("an-operation-sends-idempotency"),
+                "An operation sends Idempotency-Key, but the contract names no idempotency header.",
                 "State Idempotency-Key.",
             )
         ],
@@ -615,8 +614,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "idempotency-header-unsent",
                 "contracts[payments-api].idempotency_header",
-                wording("create-payment-does-not-send"),
-                wording("add-idempotency-key-to-its"),
+                "create-payment does not send Idempotency-Key.",
+                "Add Idempotency-Key to its headers.",
             )
         ],
     ),
@@ -626,8 +625,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "idempotency-denied",
                 "contracts[payments-api].idempotent",
-                wording("says-no-yet-idempotency-key-is"),
-                wording("correct-one-of-the-two"),
+                "Marked as not idempotent, but Idempotency-Key is the idempotency header.",
+                "Correct one of the two.",
             )
         ],
     ),
@@ -637,8 +636,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "authentication-none",
                 "contracts[payments-api].authentication.type",
-                wording("calls-carry-no-credential"),
-                wording("choose-a-method-or-say-why"),
+                "Calls are not authenticated.",
+                "Choose a method, or explain why none is needed.",
             )
         ],
     ),
@@ -648,8 +647,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "authentication-basic",
                 "contracts[payments-api].authentication.type",
-                wording("the-password-travels-with"),
-                wording("prefer-tokens-or-mutual-tls"),
+                "The password is sent with every call.",
+                "Prefer tokens or mutual TLS.",
             )
         ],
     ),
@@ -659,7 +658,7 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "authentication-header",
                 "contracts[payments-api].authentication.header",
-                wording("x-token-is-not-how-bearer"),
+                "Bearer tokens are not sent in X-Token.",
                 "Write Authorization: Bearer <token>.",
             )
         ],
@@ -670,8 +669,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "scopes-missing",
                 "contracts[payments-api].authentication.scopes",
-                wording("no-scopes-are-listed"),
-                wording("list-what-the-token-must-allow"),
+                "No scopes are listed.",
+                "List what the token must allow, such as payments:write.",
             )
         ],
     ),
@@ -681,8 +680,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "rotation-slow",
                 "contracts[payments-api].authentication.rotation_period",
-                wording("credentials-change-every-days", 730),
-                wording("change-them-every-days-such-as", 90),
+                "Credentials change every 730 days.",
+                "Change them every 90 days, such as P90D.",
             )
         ],
     ),
@@ -704,7 +703,7 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
                 "base-url-shared",
                 "contracts[payments-api].base_urls",
                 "2 environments use https://payments.staging.example.com/v1.",
-                wording("give-each-environment-its-own"),
+                "Give each environment its own address.",
             )
         ],
     ),
@@ -714,8 +713,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "error-row-incomplete",
                 "contracts[payments-api].errors[400].action",
-                wording("the-action-is-not-stated"),
-                wording("state-the-action"),
+                "The action is not stated.",
+                "State the action.",
             )
         ],
     ),
@@ -725,8 +724,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "error-rows-overlap",
                 "contracts[payments-api].errors",
-                wording("the-rows-and-xx-all-cover", "503-504", 503),
-                wording("give-a-row-of-its-own", 503),
+                "The rows 503-504 and 5xx all cover 503, but differ.",
+                "Give 503 a row of its own.",
             )
         ],
     ),
@@ -736,8 +735,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "error-action-unfit",
                 "contracts[payments-api].errors[400].action",
-                wording("means-that-the-request-is", 400),
-                wording("choose-fix-the-request-or"),
+                "400 means that the request is wrong, but it is retried.",
+                "Choose “fix the request” or “escalate”.",
             )
         ],
     ),
@@ -747,8 +746,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "refresh-impossible",
                 "contracts[payments-api].errors",
-                wording("refreshes-credentials-api-key", 401),
-                wording("use-alert-and-stop"),
+                "401 refreshes credentials; API key has no credentials that can be refreshed.",
+                "Use “alert and stop”.",
             )
         ],
     ),
@@ -758,8 +757,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "errors-uncovered",
                 "contracts[payments-api].errors",
-                wording("not-covered", 403),
-                wording("add-rows-for-them"),
+                "Not covered: 403.",
+                "Add rows for them.",
             )
         ],
     ),
@@ -769,8 +768,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "error-codes-foreign",
                 "contracts[payments-api].errors",
-                wording("unavailable-does-not-occur"),
-                wording("write-statuses-such-as", 503),
+                "UNAVAILABLE does not occur with rest.",
+                "Write statuses such as 503.",
             )
         ],
     ),
@@ -780,8 +779,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "definition-foreign",
                 "contracts[payments-api].definition.exchange",
-                wording("belongs-to-amqp-but-the"),
-                wording("remove-it-or-correct-the-2"),
+                "Belongs to amqp, but the protocol is rest.",
+                "Remove it, or correct the protocol.",
             )
         ],
     ),
@@ -791,8 +790,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "proto-empty",
                 "contracts[payments-api].definition.proto",
-                wording("no-service-with-an-rpc-is"),
-                wording("add-a-service-and-its-methods"),
+                "Contains no service with an rpc.",
+                "Add a service and its methods.",
             )
         ],
     ),
@@ -802,8 +801,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "graphql-empty",
                 "contracts[payments-api].definition.graphql",
-                wording("holds-no-query-mutation-or"),
-                wording("paste-the-schema-or-the"),
+                "Contains no query, mutation or subscription.",
+                "Paste the schema, or the queries used.",
             )
         ],
     ),
@@ -813,8 +812,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "file-name-fixed",
                 "contracts[payments-api].definition.file_pattern",
-                wording("settlement-csv-is-the-same-for"),
-                wording("put-or-a-number-into"),
+                "settlement.csv is the same for every file.",
+                "Put {date} or a number into it.",
             )
         ],
     ),
@@ -824,7 +823,7 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "path-form",
                 "contracts[payments-api].operations[create-payment].path",
-                wording("payments-id-has-an-unbalanced"),
+                "/payments/{id has an unbalanced brace.",
                 "Write parameters as {paymentId}.",
             )
         ],
@@ -854,8 +853,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "operation-twice",
                 "contracts[payments-api].operations",
-                wording("post-payments-is-described", 2),
-                wording("merge-them-or-correct-a-path"),
+                "POST /payments is described 2 times.",
+                "Merge them, or correct a path.",
             )
         ],
     ),
@@ -865,8 +864,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "body-unexpected",
                 "contracts[payments-api].operations[create-payment].request_schema",
-                wording("get-has-a-request-body"),
-                wording("move-it-to-the-query-or"),
+                "GET has a request body.",
+                "Move it to the query, or use POST.",
             )
         ],
     ),
@@ -876,8 +875,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "body-missing",
                 "contracts[payments-api].operations[create-payment].request_schema",
-                wording("post-has-no-request-schema"),
-                wording("add-the-schema-and-an-example"),
+                "POST has no request schema.",
+                "Add the schema and an example.",
             )
         ],
     ),
@@ -887,8 +886,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "answer-missing",
                 "contracts[payments-api].operations[create-payment].responses",
-                wording("no-answer-is-stated"),
-                wording("add-one-such-as-with-its", 201),
+                "No successful response is stated.",
+                "Add one, such as 201 with its body.",
             )
         ],
     ),
@@ -898,8 +897,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "answer-is-failure",
                 "contracts[payments-api].operations[create-payment].responses",
-                wording("is-not-a-success-status", 404),
-                wording("move-it-to-the-error-table"),
+                "404 is not a success status.",
+                "Move it to the error table.",
             )
         ],
     ),
@@ -909,8 +908,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "answer-body-unexpected",
                 "contracts[payments-api].operations[create-payment].responses",
-                wording("has-no-body", 204),
-                wording("use-or-remove-the-body", 200),
+                "204 has no body.",
+                "Use 200, or remove the body.",
             )
         ],
     ),
@@ -920,7 +919,7 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "json-unreadable",
                 "events[payment.CAPTURED].example",
-                wording("is-not-json-line-column-a", 1, 11),
+                "Is not JSON: line 1, column 11: a comma before the closing bracket.",
                 "Remove the comma.",
             )
         ],
@@ -931,8 +930,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "schema-invalid",
                 "events[payment.CAPTURED].data_schema",
-                wording("is-not-a-json-schema-type", "2020-12"),
-                wording("fix-the-schema-there"),
+                "Is not a JSON Schema (2020-12): $.type: 'strnig' is not valid under any of the given schemas",
+                "Fix the schema there.",
             )
         ],
     ),
@@ -943,7 +942,7 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
                 "schema-remote",
                 "events[payment.CAPTURED].data_schema",
                 "Refers to https://schemas.example.com/money.json.",
-                wording("copy-that-definition-under-defs"),
+                "Copy that definition under $defs and refer to it there.",
             )
         ],
     ),
@@ -954,7 +953,7 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
                 "schema-pattern-risky",
                 "events[payment.CAPTURED].data_schema",
                 "The pattern (a+)+$ has nested repetition.",
-                wording("write-it-without-that"),
+                "Write the pattern without nested repetition.",
             )
         ],
     ),
@@ -964,8 +963,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "example-mismatch",
                 "events[payment.CAPTURED].example",
-                wording("does-not-match-its-schema"),
-                wording("correct-the-example-or-the"),
+                "Does not match its schema: $.data: 'customerId' is a required property.",
+                "Correct the example or the schema.",
             )
         ],
     ),
@@ -975,8 +974,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "example-unchecked",
                 "events[payment.CAPTURED].example",
-                wording("is-too-large-or-too-deep"),
-                wording("shorten-it"),
+                "Is too large or too deep to be checked against its schema.",
+                "Shorten it.",
             )
         ],
     ),
@@ -986,14 +985,14 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "event-envelope",
                 "events[payment.CAPTURED].example",
-                wording("type-is-missing-or-not-text"),
-                wording("add-type"),
+                "type is missing or not text.",
+                "Add type.",
             ),
             (
                 "event-envelope",
                 "events[payment.CAPTURED].example",
-                wording("time-is-not-an-rfc-3339"),
-                wording("write-it-as-2026-01-31t12"),
+                "time is not an RFC 3339 timestamp.",
+                "Write it as 2026-01-31T12:00:00Z.",
             ),
         ],
     ),
@@ -1003,8 +1002,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "event-example-differs",
                 "events[payment.CAPTURED].example",
-                wording("its-source-is-https-payments"),
-                wording("make-both-sources-the-same"),
+                "Its source is https://payments.example.com/payments, but the event's is https://other.example.com.",
+                "Make both sources the same.",
             )
         ],
     ),
@@ -1014,8 +1013,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "event-without-data",
                 "events[payment.CAPTURED].example",
-                wording("has-no-data-though-a-schema"),
-                wording("add-data-that-fits-the-schema"),
+                "Has no data, although the event has a schema.",
+                "Add data that fits the schema.",
             )
         ],
     ),
@@ -1025,8 +1024,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "event-type-form",
                 "events[payment.CAPTURED].type",
-                wording("paymentcaptured-does-not-begin"),
-                wording("write-it-like-com-example"),
+                "PaymentCaptured does not begin with a reversed domain name.",
+                "Write it like com.example.orders.order.placed.",
             )
         ],
     ),
@@ -1036,8 +1035,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "event-source-form",
                 "events[payment.CAPTURED].source",
-                wording("payment-service-is-not-a-uri"),
-                wording("write-an-address-such-as"),
+                "payment service is not a URI.",
+                "Write an address such as https://orders.example.com/orders.",
             )
         ],
     ),
@@ -1047,8 +1046,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "event-name-form",
                 "events[payment captured].name",
-                wording("payment-captured-is-not-of-the"),
-                wording("write-it-like-order-placed"),
+                "payment captured is not of the form entity.ACTION.",
+                "Write it like order.PLACED.",
             )
         ],
     ),
@@ -1058,8 +1057,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "dead-letter-unknown",
                 "topics[payments.events].dead_letter",
-                wording("nowhere-is-not-among-the"),
-                wording("describe-it-there-with-its"),
+                "nowhere is not among the topics.",
+                "Describe it there, with its retention.",
             )
         ],
     ),
@@ -1069,14 +1068,14 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "dead-letter-itself",
                 "topics[payments.events].dead_letter",
-                wording("circular-dead-letter-destinations-payments"),
-                wording("end-the-circle"),
+                "Circular dead-letter destinations: payments.events → payments.events.dlq → payments.events.",
+                "Remove the circular reference.",
             ),
             (
                 "dead-letter-itself",
                 "topics[payments.events.dlq].dead_letter",
-                wording("circular-dead-letter-destinations-payments-events"),
-                wording("end-the-circle"),
+                "Circular dead-letter destinations: payments.events.dlq → payments.events → payments.events.dlq.",
+                "Remove the circular reference.",
             ),
         ],
     ),
@@ -1086,8 +1085,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "dead-letter-retention",
                 "topics[payments.events].dead_letter",
-                wording("payments-events-dlq-keeps-days", 7, 7),
-                wording("keep-dead-letters-longer-than"),
+                "payments.events.dlq keeps 7 days, this topic 7 days.",
+                "Keep dead letters longer than messages.",
             )
         ],
     ),
@@ -1097,8 +1096,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "queue-partitions",
                 "topics[payments.events.dlq].partitions",
-                wording("a-queue-has-no-partitions", 3),
-                wording("make-it-a-topic-or-use", 1),
+                "A queue has no 3 partitions.",
+                "Make it a topic, or use 1.",
             )
         ],
     ),
@@ -1108,8 +1107,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "replication-below-rpo",
                 "topics[payments.events].replication_factor",
-                wording("there-is-only-one-replica-but", 0),
-                wording("use-replicas-or-a-longer-rpo", 3),
+                "There is only one replica, but the RPO is 0 seconds.",
+                "Use 3 replicas, or a longer RPO.",
             )
         ],
     ),
@@ -1119,8 +1118,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "retention-below-rto",
                 "topics[payments.events].retention",
-                wording("messages-are-kept-for-minutes", 10, 15),
-                wording("keep-them-for-longer-than-the"),
+                "Messages are kept for 10 minutes, but the integration may be down for 15 minutes.",
+                "Keep them for longer than the RTO.",
             )
         ],
     ),
@@ -1130,8 +1129,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "topology-name-unknown",
                 "topology.queue",
-                wording("payments-events-is-not-among"),
-                wording("use-a-topics-name-or-describe"),
+                "payments-events is not among the topics.",
+                "Use a topic's name, or describe it.",
             )
         ],
     ),
@@ -1141,8 +1140,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "ordering-topic-unknown",
                 "ordering[payment.events].topic",
-                wording("payment-events-is-not-among"),
-                wording("correct-the-name-or-describe"),
+                "payment.events is not among the topics.",
+                "Correct the name, or describe the topic.",
             )
         ],
     ),
@@ -1152,8 +1151,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "ordering-uncovered",
                 "topics[payments.events].name",
-                wording("nothing-is-said-of-the-order"),
-                wording("add-it-to-the-ordering-section"),
+                "Ordering is not stated for payments.events.",
+                "Add it to the ordering section, even if the order is none.",
             )
         ],
     ),
@@ -1163,8 +1162,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "strict-without-key",
                 "ordering[payments.events].guarantee",
-                wording("payments-events-has-partitions", 12),
-                wording("state-the-topics-key-use", 1),
+                "payments.events has 12 partitions and no key.",
+                "State the topic's key, use 1 partition, or choose a weaker guarantee.",
             )
         ],
     ),
@@ -1174,8 +1173,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "strict-scope-differs",
                 "ordering[payments.events].scope",
-                wording("the-order-is-promised-per"),
-                wording("make-them-the-same"),
+                "The order is promised per customerId, but the key is orderId.",
+                "Make them the same.",
             )
         ],
     ),
@@ -1185,8 +1184,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "strict-scope-missing",
                 "ordering[payments.events].scope",
-                wording("strict-order-but-not-within"),
-                wording("state-it-such-as-tenantid"),
+                "The scope of the strict order is not stated.",
+                "State it, such as tenantId.",
             )
         ],
     ),
@@ -1196,8 +1195,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "strict-with-dead-letters",
                 "ordering[payments.events].notes",
-                wording("a-message-that-is-set-aside"),
-                wording("say-in-the-notes-how-that-2"),
+                "A redriven message arrives out of order.",
+                "Explain in the notes how this is handled.",
             )
         ],
     ),
@@ -1207,8 +1206,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "strict-on-queue",
                 "ordering[payments.events].guarantee",
-                wording("payments-events-is-a-queue-its"),
-                wording("say-in-the-notes-how-that"),
+                "payments.events is a queue; its consumers process messages in parallel.",
+                "Explain in the notes how the order is kept.",
             )
         ],
     ),
@@ -1218,8 +1217,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "fifo-without-order",
                 "ordering[payments.events].notes",
-                wording("says-fifo-but-the-order-is"),
-                wording("say-which-of-the-two-is"),
+                "The notes say FIFO, but the order is not strict.",
+                "Correct one of the two.",
             )
         ],
     ),
@@ -1229,8 +1228,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "deduplication-none",
                 "deduplication.strategy",
-                wording("a-message-delivered-twice"),
-                wording("choose-a-strategy-or-say-why"),
+                "A message delivered twice is processed twice.",
+                "Choose a strategy, or explain why this is safe.",
             )
         ],
     ),
@@ -1240,8 +1239,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "deduplication-window-short",
                 "deduplication.window",
-                wording("ids-are-kept-for-day-but", 1, 14),
-                wording("use-p14d-or-more"),
+                "Ids are kept for 1 day, but payments.events.dlq for 14 days.",
+                "Use P14D or more.",
             )
         ],
     ),
@@ -1251,8 +1250,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "check-then-insert",
                 "deduplication.notes",
-                wording("the-id-is-looked-up-first"),
-                wording("insert-it-first"),
+                "The id is looked up first and inserted later: two deliveries can both be processed.",
+                "Insert it first.",
             )
         ],
     ),
@@ -1262,8 +1261,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "deduplication-key-missing",
                 "deduplication.strategy",
-                wording("no-contract-names-an"),
-                wording("name-it-in-the-contract"),
+                "No contract names an idempotency header.",
+                "Name it in the contract.",
             )
         ],
     ),
@@ -1273,8 +1272,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "lag-unstated",
                 "consistency.max_lag_seconds",
-                wording("eventual-but-not-within-what"),
-                wording("state-it-such-as-s", 60),
+                "Eventual, but the acceptable lag is not stated.",
+                "State it, such as 60 s.",
             )
         ],
     ),
@@ -1284,8 +1283,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "strong-with-lag",
                 "consistency.model",
-                wording("strong-but-a-lag-of-s", 60),
-                wording("choose-eventual-or-remove-the"),
+                "Strong, but a lag of 60 s is accepted.",
+                "Choose eventual, or remove the lag.",
             )
         ],
     ),
@@ -1295,8 +1294,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "lag-below-retries",
                 "consistency.max_lag_seconds",
-                wording("a-lag-of-at-most-s", 5, "8,000"),
-                wording("allow-more-lag-or-less-time"),
+                "A lag of at most 5 s is accepted, but a call may take 8,000 ms.",
+                "Accept a longer lag, or shorten the timeouts.",
             )
         ],
     ),
@@ -1306,8 +1305,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "orchestrator-missing",
                 "saga.orchestrator",
-                wording("the-steps-have-nobody-who"),
-                wording("name-the-service-that-undoes"),
+                "No orchestrator is stated.",
+                "Name the service that undoes failed steps.",
             )
         ],
     ),
@@ -1317,14 +1316,14 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "saga-single-step",
                 "saga.steps",
-                wording("one-step-has-nothing-before-it"),
-                wording("add-the-other-steps-or-leave"),
+                "With a single step, there is nothing to undo.",
+                "Add the other steps, or leave the saga out.",
             )
         ],
     ),
     (
         {"topics.1.name": "payments.events"},
-        [("key-twice", "topics", wording("payments-events-is-the-name-of"), wording("rename-or-merge-them"))],
+        [("key-twice", "topics", "payments.events is used twice.", "Rename or merge them.")],
     ),
     (
         {"contracts.0.provider": "ledger"},
@@ -1332,8 +1331,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "contract-party-unknown",
                 "contracts[payments-api].provider",
-                wording("ledger-is-not-a-party-of"),
-                wording("add-it-to-the-parties-or"),
+                "ledger is not a party of this integration.",
+                "Add it to the parties, or correct the name.",
             )
         ],
     ),
@@ -1343,8 +1342,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "contract-role-differs",
                 "contracts[payments-api].consumer",
-                wording("payment-service-is-the"),
-                wording("swap-the-sides-or-correct-the"),
+                "payment-service is the provider among the parties.",
+                "Swap the sides, or correct the role.",
             )
         ],
     ),
@@ -1354,8 +1353,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "publisher-unknown",
                 "events[payment.CAPTURED].published_by",
-                wording("shop-is-not-a-party-of"),
-                wording("correct-the-name-or-add-the"),
+                "shop is not a party of this integration.",
+                "Correct the name, or add the party.",
             )
         ],
     ),
@@ -1365,14 +1364,14 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "event-without-topic",
                 "events[payment.CAPTURED].published_by",
-                wording("order-service-produces-none-of"),
-                wording("describe-the-topic-it-writes"),
+                "order-service produces none of the topics.",
+                "Describe the topic it writes to.",
             )
         ],
     ),
     (
         {"parties.1.team": "checkout"},
-        [("parties-one-team", "parties", wording("checkout-is-on-both-sides"), wording("leave-it-if-it-is-so"))],
+        [("parties-one-team", "parties", "checkout is on both sides.", "Ignore this if it is correct.")],
     ),
     (
         {"parties.0.system": "order-servcie"},
@@ -1380,8 +1379,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "system-unknown",
                 "parties[order-servcie].system",
-                wording("order-servcie-is-not-in-the"),
-                wording("correct-it-or-have-the-system"),
+                "order-servcie is not in the catalog.",
+                "Correct the name, or ask an administrator to add the system.",
             )
         ],
     ),
@@ -1391,8 +1390,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "team-unknown",
                 "parties[order-service].team",
-                wording("chekout-is-not-in-the-catalog"),
-                wording("correct-it-or-have-the-team"),
+                "chekout is not in the catalog.",
+                "Correct the name, or ask an administrator to add the team.",
             )
         ],
     ),
@@ -1419,8 +1418,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "environment-unknown",
                 "contracts[payments-api].base_urls[prod].environment",
-                wording("prod-is-not-in-the-catalog"),
-                wording("correct-it-or-have-the"),
+                "prod is not in the catalog.",
+                "Correct the name, or ask an administrator to add the environment.",
             )
         ],
     ),
@@ -1430,8 +1429,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "environment-unnamed",
                 "contracts[payments-api].base_urls[#1].environment",
-                wording("the-environment-is-not-named"),
-                wording("name-it-such-as-production"),
+                "The environment is not named.",
+                "Name it, such as production.",
             )
         ],
     ),
@@ -1441,8 +1440,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "latency-alert-never",
                 "monitoring.metrics[integration_latency_seconds].threshold",
-                wording("the-alert-waits-for-more-than", "9,000", "8,000"),
-                wording("use-less-than-ms", "8,000"),
+                "The alert waits for more than 9,000 ms, but every call ends after 8,000 ms.",
+                "Use less than 8,000 ms.",
             )
         ],
     ),
@@ -1452,8 +1451,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "dead-letter-page",
                 "monitoring.metrics[integration_dlq_depth].threshold",
-                wording("a-single-dead-letter-raises-an"),
-                wording("raise-the-threshold-or-lower"),
+                "A single dead letter raises an alert of severity high.",
+                "Raise the threshold, or lower the severity.",
             )
         ],
     ),
@@ -1472,8 +1471,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "counter-alert",
                 "monitoring.metrics[integration_requests_total].condition",
-                wording("the-counter-exceeds-eventually", 100),
-                wording("alert-on-its-rate-as-a"),
+                "The counter exceeds 100 eventually and never decreases.",
+                "Alert on its rate, as a gauge.",
             )
         ],
     ),
@@ -1483,8 +1482,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "metric-name-form",
                 "monitoring.metrics[error rate (%)].name",
-                wording("error-rate-holds-other-signs"),
-                wording("rename-it"),
+                "error rate (%) has characters other than letters, digits and underscores.",
+                "Rename it.",
             )
         ],
     ),
@@ -1494,8 +1493,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "metric-histogram-p99",
                 "monitoring.metrics[integration_orders_latency_p99_ms].name",
-                wording("integration-orders-latency-p99-ms"),
-                wording("leave-it-a-recording-rule"),
+                "integration_orders_latency_p99_ms is a histogram named after one percentile.",
+                "No change is needed: a recording rule publishes this name.",
             )
         ],
     ),
@@ -1505,8 +1504,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "key-metric-missing",
                 "monitoring.metrics",
-                wording("nothing-measures-open-circuits"),
-                wording("add-a-metric-for-it"),
+                "No metric for open circuits.",
+                "Add a metric for it.",
             )
         ],
     ),
@@ -1516,8 +1515,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "alert-without-route",
                 "monitoring.alert_routes",
-                wording("metrics-have-alerts-but-there", 5),
-                wording("add-a-route"),
+                "5 metrics have alerts, but there is no alert route.",
+                "Add a route.",
             )
         ],
     ),
@@ -1527,8 +1526,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "nobody-woken",
                 "monitoring.alert_routes",
-                wording("the-integration-is-critical"),
-                wording("add-a-route-by-pagerduty-or"),
+                "The integration is critical, but alerts go only to e-mail and chat.",
+                "Add a route by PagerDuty or a webhook.",
             )
         ],
     ),
@@ -1538,7 +1537,7 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "alert-target-form",
                 "monitoring.alert_routes[Circuit breaker open by email].target",
-                wording("checkout-on-call-is-no-mail"),
+                "checkout-on-call is not an e-mail address.",
                 "Write it like checkout@example.com.",
             )
         ],
@@ -1549,8 +1548,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "traceparent-missing",
                 "monitoring.tracing.headers",
-                wording("traceparent-is-not-passed-on"),
-                wording("add-traceparent"),
+                "traceparent is not forwarded.",
+                "Add traceparent.",
             )
         ],
     ),
@@ -1560,8 +1559,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "error-scenario-missing",
                 "testing.scenarios",
-                wording("no-scenario-tries-rate-limit"),
-                wording("add-it-expected-is-handled-and", 429),
+                "No scenario for “Rate limit exceeded”.",
+                "Add it; expected: 429 is handled and the consumer backs off.",
             )
         ],
     ),
@@ -1571,8 +1570,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "happy-scenario-missing",
                 "testing.scenarios",
-                wording("all-scenarios-are-failures"),
-                wording("add-a-happy-one"),
+                "All scenarios are failures.",
+                "Add one for the happy path.",
             )
         ],
     ),
@@ -1582,8 +1581,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "pact-one-side",
                 "testing.pact.provider",
-                wording("order-service-is-on-both-sides"),
-                wording("correct-one-of-the-names"),
+                "order-service is on both sides.",
+                "Correct one of the names.",
             )
         ],
     ),
@@ -1593,8 +1592,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "production-untested",
                 "testing.environments",
-                wording("production-is-not-among-them"),
-                wording("add-synthetic-monitoring-in"),
+                "Production is not among them.",
+                "Add synthetic monitoring in production.",
             )
         ],
     ),
@@ -1604,8 +1603,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "personal-data-unmarked",
                 "events[payment.CAPTURED].data_schema",
-                wording("customeremail-looks-like"),
-                wording("add-x-pii-or-send-an"),
+                "customerEmail looks like personal data and is not marked.",
+                "Add x-pii, or send an id instead.",
             )
         ],
     ),
@@ -1615,14 +1614,14 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "personal-data-example",
                 "contracts[payments-api].operations[create-payment].request_example",
-                wording("holds-a-mail-address-at-gmail"),
-                wording("replace-it-with-made-up"),
+                "Contains an e-mail address at gmail.com.",
+                "Replace it with made-up data, such as anna@example.com.",
             ),
             (
                 "personal-data-example",
                 "contracts[payments-api].operations[create-payment].request_example",
-                wording("contains-what-looks-like-a", 1881),
-                wording("replace-it-with-made-up"),
+                "Contains what looks like a payment card number, ending in 1881.",
+                "Replace it with made-up data, such as anna@example.com.",
             ),
         ],
     ),
@@ -1632,8 +1631,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "secret-in-record",
                 "contracts[payments-api].authentication.header",
-                wording("holds-what-looks-like-a-real"),
-                wording("write-a-placeholder-such-as"),
+                "Contains what looks like a real key, token or password.",
+                "Write a placeholder such as <token>.",
             )
         ],
     ),
@@ -1643,8 +1642,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "token-outlives-key",
                 "contracts[payments-api].authentication.token_lifetime",
-                wording("a-token-lives-for-days-but", 90, 90),
-                wording("use-much-less-than-days-such", 90),
+                "A token lives for 90 days, but keys change every 90 days.",
+                "Use much less than 90 days, such as PT1H.",
             )
         ],
     ),
@@ -1654,8 +1653,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "token-long-lived",
                 "contracts[payments-api].authentication.token_lifetime",
-                wording("a-leaked-token-works-for-up", 2),
-                wording("use-a-day-at-most-such"),
+                "A leaked token works for up to 2 days.",
+                "Use a day at most, such as PT1H.",
             )
         ],
     ),
@@ -1665,8 +1664,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "settings-undistinguished",
                 "contracts[payments-api].policy.environments",
-                wording("production-and-staging-are"),
-                wording("say-what-differs-in-each-or"),
+                "production and staging have the same limits and timeouts.",
+                "State the differences, or ignore this if there are none.",
             )
         ],
     ),
@@ -1676,8 +1675,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "breaker-below-normal",
                 "contracts[payments-api].policy.circuit_breaker.failure_percent",
-                wording("the-breaker-opens-at-of", 50, 50),
-                wording("use-much-more-than-or-promise", 50),
+                "The breaker opens at 50 % of failures, but 50 % may fail by the service levels.",
+                "Use much more than 50 %, or promise a lower error rate.",
             )
         ],
     ),
@@ -1687,8 +1686,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "error-alert-below-promise",
                 "monitoring.metrics[integration_error_rate].threshold",
-                wording("the-alert-fires-above-but-may", 5, 6),
-                wording("use-more-than-2", 6),
+                "The alert fires above 5 %, but 6 % may fail by the service levels.",
+                "Use more than 6 %.",
             )
         ],
     ),
@@ -1698,8 +1697,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "alert-after-rto",
                 "monitoring.metrics[integration_circuit_open].lasting",
-                wording("the-alert-waits-for-seconds", 20, 20),
-                wording("alert-after-a-small-part-of"),
+                "The alert waits for 20 seconds, but the integration may be down for at most 20 seconds.",
+                "Alert after a small part of the RTO, such as PT2M.",
             )
         ],
     ),
@@ -1709,7 +1708,7 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "circuit-alert-never",
                 "monitoring.metrics[integration_circuit_open].lasting",
-                wording("the-alert-waits-for-minute-but", 1, 30),
+                "The alert waits for 1 minute, but a breaker is open for 30 s at a time.",
                 "For alerts of your own, use 30 s or less.",
             )
         ],
@@ -1721,7 +1720,7 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
                 "metric-unit-abbreviated",
                 "monitoring.metrics[integration_latency_ms].name",
                 "integration_latency_ms counts in ms, not in seconds.",
-                wording("count-in-seconds-where-the"),
+                "Use seconds, if the name can still be changed.",
             )
         ],
     ),
@@ -1731,8 +1730,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "metric-of-one-integration",
                 "monitoring.metrics",
-                wording("a-metric-carries-a-partys"),
-                wording("name-it-the-same-everywhere"),
+                "A metric carries a party's name, such as integration_orders_requests_total.",
+                "Use one name for all integrations, and a label for each.",
             )
         ],
     ),
@@ -1742,8 +1741,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "rto-breaks-availability",
                 "sla.rto",
-                wording("the-integration-may-be-down", 4, "99.95", 21, 36),
-                wording("shorten-the-rto-or-promise"),
+                "The integration may be down for 4 hours at a time, but 99.95 % allows 21 minutes 36 seconds a month.",
+                "Shorten the RTO, or promise a lower availability.",
             )
         ],
     ),
@@ -1753,8 +1752,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "replication-unstated",
                 "topics[payments.events].replication_factor",
-                wording("the-rpo-is-but-the-replication", 0),
-                wording("state-it", 3),
+                "The RPO is 0, but the replication factor is not stated.",
+                "State it: 3.",
             )
         ],
     ),
@@ -1764,8 +1763,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "deduplication-below-retries",
                 "deduplication.window",
-                wording("ids-are-kept-for-seconds-but", 6, "6,600"),
-                wording("use-s-or-more", 7),
+                "Ids are kept for 6 seconds, but payments-api is retried for up to 6,600 ms.",
+                "Use 7 s or more.",
             )
         ],
     ),
@@ -1781,8 +1780,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "party-unused",
                 "parties[ledger].system",
-                wording("no-contract-event-or-topic"),
-                wording("say-what-it-does-or-take"),
+                "No contract, event or topic names ledger.",
+                "Add it to a contract, event or topic, or remove it.",
             )
         ],
     ),
@@ -1796,14 +1795,14 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "personal-data-in-definition",
                 "contracts[payments-api].definition.proto",
-                wording("email-looks-like-personal-data"),
-                wording("mark-it-or-send-an-id"),
+                "email looks like personal data and is not marked.",
+                "Mark it, or send an id instead.",
             ),
             (
                 "personal-data-in-definition",
                 "contracts[payments-api].definition.graphql",
-                wording("lastname-looks-like-personal"),
-                wording("mark-it-or-send-an-id"),
+                "lastName looks like personal data and is not marked.",
+                "Mark it, or send an id instead.",
             ),
         ],
     ),
@@ -1813,14 +1812,14 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "proto-invalid",
                 "contracts[payments-api].definition.proto",
-                wording("line-column-money-is-not", 4, 3),
-                wording("declare-it-or-correct-the-name"),
+                "Line 4, column 3: “Money” is not declared.",
+                "Declare it, or correct the name.",
             ),
             (
                 "proto-invalid",
                 "contracts[payments-api].definition.proto",
-                wording("line-column-the-number-of-sum", 4, 15, 1),
-                wording("give-it-a-number-of-its", 2),
+                "Line 4, column 15: the number 1 of “sum” belongs to “id”.",
+                "Give it a number of its own; 2 is free.",
             ),
         ],
     ),
@@ -1833,8 +1832,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "proto-import-missing",
                 "contracts[payments-api].definition.proto",
-                wording("line-column-shop-money-proto", 2, 8),
-                wording("copy-what-you-use-of-it"),
+                "Line 2, column 8: shop/money.proto is not in the record.",
+                "Copy the parts you use into the source.",
             ),
         ],
     ),
@@ -1844,8 +1843,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "graphql-invalid",
                 "contracts[payments-api].definition.graphql",
-                wording("line-column-unknown-type-ordre", 2, 19),
-                wording("fix-the-graphql-there"),
+                "Line 2, column 19: unknown type “Ordre”.",
+                "Fix the GraphQL there.",
             ),
         ],
     ),
@@ -1855,8 +1854,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "routing-unfit",
                 "contracts[payments-api].definition.routing_key",
-                wording("order-is-a-pattern-and-a"),
-                wording("write-the-key-itself-or-use"),
+                "order.* is a pattern, but a direct exchange compares keys literally.",
+                "Write the key itself, or use a topic exchange.",
             ),
         ],
     ),
@@ -1866,8 +1865,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "exchange-type-missing",
                 "contracts[payments-api].definition.exchange_type",
-                wording("how-orders-passes-messages-on"),
-                wording("state-it-such-as-topic"),
+                "The type of the exchange orders is not stated.",
+                "State it, such as topic.",
             ),
         ],
     ),
@@ -1877,14 +1876,14 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "file-pattern-invalid",
                 "contracts[payments-api].definition.file_pattern",
-                wording("in-in-settlement-date-csv"),
-                wording("close-the-placeholder-or"),
+                "In in/settlement-{date.csv “{” has no matching brace.",
+                "Close the placeholder, or remove it.",
             ),
             (
                 "file-pattern-invalid",
                 "contracts[payments-api].definition.file_pattern",
-                wording("in-in-settlement-date-csv-it"),
-                wording("put-the-folder-into-the"),
+                "In in/settlement-{date.csv it contains a folder.",
+                "Move the folder to the location.",
             ),
         ],
     ),
@@ -1895,7 +1894,7 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
                 "file-format-unfit",
                 "contracts[payments-api].definition.file_format",
                 "settlement-{date}.json.gz ends in .json.",
-                wording("correct-the-name-or-the-format"),
+                "Correct the name or the format.",
             ),
         ],
     ),
@@ -1905,14 +1904,14 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "file-text-unfit",
                 "contracts[payments-api].definition.file_encoding",
-                wording("utf8-latin-is-no-known"),
-                wording("write-one-such-as-utf-8"),
+                "UTF8-LATIN is not a known encoding.",
+                "Write one such as UTF-8 or ISO-8859-1.",
             ),
             (
                 "file-text-unfit",
                 "contracts[payments-api].definition.delimiter",
-                wording("json-has-no-delimiter"),
-                wording("remove-it-or-correct-the"),
+                "JSON has no delimiter.",
+                "Remove it, or correct the format.",
             ),
         ],
     ),
@@ -1922,19 +1921,19 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "schedule-invalid",
                 "contracts[payments-api].definition.schedule",
-                wording("is-not-a-cron-expression-2", 61, 2),
-                wording("write-minute-hour-day-of-the", 30, 2),
+                "61 2 * * * is not a cron expression.",
+                "Write minute, hour, day of the month, month, day of the week, such as 30 2 * * *.",
             ),
         ],
     ),
     (
-        {"contracts.0.definition.schedule": wording("when-the-ledger-is-closed")},
+        {"contracts.0.definition.schedule": "when the ledger is closed"},
         [
             (
                 "schedule-unread",
                 "contracts[payments-api].definition.schedule",
-                wording("no-times-can-be-worked-out"),
-                wording("write-it-like-daily-at-europe", "02:30"),
+                "No times can be calculated from this text.",
+                "Write it like daily at 02:30 Europe/Amsterdam.",
             ),
         ],
     ),
@@ -1944,8 +1943,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "schedule-zone-missing",
                 "contracts[payments-api].definition.schedule",
-                wording("it-names-a-time-of-day"),
-                wording("add-one-such-as-europe"),
+                "It names a time of day, but no time zone.",
+                "Add one such as Europe/Amsterdam, or UTC.",
             ),
         ],
     ),
@@ -1955,8 +1954,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "source-unchecked",
                 f"contracts[payments-api].definition.{name}",
-                wording("the-sources-of-this-record-are", "250,000"),
-                wording("keep-the-services-and-types"),
+                "The sources of this record are longer than 250,000 characters together.",
+                "Keep the services and types this integration uses.",
             )
             for name in ("proto", "graphql")
         ],
@@ -1971,8 +1970,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "waits-above-total",
                 "contracts[payments-api].policy.timeouts.total_ms",
-                wording("the-waits-come-to-ms-more", "9,000", "8,000"),
-                wording("raise-the-total-well-above-ms", "9,000"),
+                "The waits come to 9,000 ms, more than the total of 8,000 ms.",
+                "Raise the total well above 9,000 ms, or wait less.",
             )
         ],
     ),
@@ -1982,8 +1981,8 @@ SPOILED: list[tuple[dict[str, Any], list[tuple[str, str, str, str]]]] = [
             (
                 "timeout-tiny",
                 "contracts[payments-api].policy.retry.attempt_timeout_ms",
-                wording("ms-is-below-the-minimum-of", 9),
-                wording("use-ms-or-more-such-as", 10, 500),
+                "9 ms is below the minimum of common libraries.",
+                "Use 10 ms or more, such as 500.",
             )
         ],
     ),

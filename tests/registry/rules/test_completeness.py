@@ -8,7 +8,6 @@ from registry.record import documents
 from registry.record.findings import Finding, Severity
 from registry.rules import RULES, check
 from registry.rules.completeness import CRITICALITIES, TABLE, Needed
-from tests.wording import wording
 
 from .sample import SAMPLE, findings_of, spoiled
 
@@ -80,8 +79,8 @@ def test_the_finding_names_the_field_and_shows_an_example() -> None:
             "rto-missing",
             Severity.ERROR,
             "sla.rto",
-            wording("rto-acceptable-downtime-is-not"),
-            wording("recovery-time-objective-the-maximum"),
+            "RTO (acceptable downtime) is not stated.",
+            "Recovery time objective: the maximum time until service is restored. For example: PT15M.",
         )
     ]
     assert findings_of("topics-missing", {"topics": []}) == [
@@ -89,8 +88,8 @@ def test_the_finding_names_the_field_and_shows_an_example() -> None:
             "topics-missing",
             Severity.ERROR,
             "topics",
-            wording("nothing-is-listed-under-topics"),
-            wording("the-topics-and-queues-that"),
+            "Nothing is listed under Topics.",
+            "The topics and queues that carry events.",
         )
     ]
 
@@ -144,7 +143,7 @@ def test_a_completeness_rule_explains_when_it_is_asked_for() -> None:
         "Applies to integrations that are asynchronous or bidirectional, only for integrations that use more than"
         in RULES["topics-missing"].help
     )
-    assert wording("applies-to-every-type-of") in RULES["proto-missing"].help
+    assert "Applies to every type of integration, only for contracts over gRPC." in RULES["proto-missing"].help
     assert "a warning for medium, a suggestion for low integrations." in RULES["rto-missing"].help
 
 

@@ -7,7 +7,6 @@ from registry.record import documents
 from registry.record.findings import InvalidRecord
 from registry.rules import house
 from tests import landscape
-from tests.wording import wording
 
 RECORD = documents.parse(landscape.document(sla={"rto": "PT1H"}))
 API = "contracts[payments-api]"
@@ -43,9 +42,9 @@ def test_a_rule_names_the_fields_that_break_it(rule, paths):
 @pytest.mark.parametrize(
     ("rule", "message"),
     [
-        ("require: {sla.rtoo: a}", wording("rtoo-in-sla-rtoo-is")),
+        ("require: {sla.rtoo: a}", "rtoo in sla.rtoo is not a field"),
         ("require: {sla.rto: {maximum: 1}}", "maximum"),
-        ("require: {sla.rto: {max: soon}}", wording("neither-a-number-nor-a")),
+        ("require: {sla.rto: {max: soon}}", "neither a number nor a duration"),
         ("require: {sla.rto: {pattern: '('}}", "not a regular expression"),
     ],
 )

@@ -9,7 +9,6 @@ from registry.record.findings import Other
 from registry.rules import Facts, Impact, Owner, facts, impact
 from tests.registry.rules.test_across import calls, event, record, topic
 from tests.strategies import records
-from tests.wording import wording
 
 
 def noticed(before: DesignRecord | None, after: DesignRecord, **others: DesignRecord) -> list[Impact]:
@@ -46,7 +45,7 @@ def test_whoever_waits_for_less_than_the_call_may_take_now_is_named() -> None:
     slow, slower = (record(calls("orders", "payments", total=each)) for each in (1_500, 3_000))
     (found,) = noticed(slow, slower, shop=SHOP)
     assert (found.text, found.verdict) == (
-        wording("shop-waits-ms-for-orders-this", "2,000", "3,000", "1,500"),
+        "shop waits 2,000 ms for orders; this call may take 3,000 ms, 1,500 ms before: shop → orders → payments.",
         "worse",
     )
     (fixed,) = noticed(slower, slow, shop=SHOP)
@@ -62,7 +61,8 @@ def test_those_who_share_a_provider_read_what_all_may_send() -> None:
         refunds=other,
     )
     assert (found.text, found.verdict) == (
-        wording("all-consumers-of-payments", 500, 300, 400),
+        "All consumers of payments together may send 500 calls a minute, 300 before; it accepts 400. The "
+        "others: refunds.",
         "worse",
     )
 
@@ -91,12 +91,12 @@ def test_others_who_name_the_topic_or_the_event_read_what_changes() -> None:
     (found,) = noticed(
         topic(partitions=3), topic(partitions=6, key="order_id"), stock=topic(partitions=3), app=topic(partitions=3)
     )
-    assert found.text == wording("the-topic-orders-events-is")
+    assert found.text == "The topic orders.events is also used by stock and app: its partitions and key change here."
     assert [each.integration for each in found.others] == ["stock", "app"]
     (schema,) = noticed(event('{"type":"object"}'), event('{"type":"array"}'), stock=event('{"type":"object"}'))
-    assert schema.text == wording("the-event-com-example-order")
+    assert schema.text == "The event com.example.order.placed.v1 is also used by stock: its schema changes here."
     (gone,) = noticed(topic(partitions=3), record(), stock=topic(partitions=3))
-    assert gone.text.endswith(wording("it-is-no-longer-here"))
+    assert gone.text.endswith("it is no longer here.")
 
 
 def test_what_concerns_nobody_else_is_not_told() -> None:

@@ -15,7 +15,6 @@ from registry.search import finder, question
 from registry.services.authoring import integrations, lifecycle, revisions
 from tests import landscape
 from tests.states import shared_fixture
-from tests.wording import wording
 
 LEDGER = landscape.document(
     overview={
@@ -56,11 +55,11 @@ def found(text: str, by: Person) -> list[str]:
 @pytest.mark.parametrize(
     ("text", "first"),
     [
-        ("orders to payments", wording("integration-orders-to-payments")),
-        ("orders-to-payments", wording("integration-orders-to-payments")),
+        ("orders to payments", "integration Orders to payments"),
+        ("orders-to-payments", "integration Orders to payments"),
         ("reconcile", "integration Payments to ledger"),
         ("GENERAL", "integration Payments to ledger"),
-        ("renewal", wording("integration-orders-to-payments")),
+        ("renewal", "integration Orders to payments"),
         ("payments-api", "contract payments-api"),
         ("POST /payments", "operation POST /payments"),
         ("createPayment", "operation POST /payments"),
@@ -100,9 +99,9 @@ def test_everything_is_found(ledger: Integration, ann: Person, zoe: Person, text
         ("payment in:topics in:events", ["event payment.CAPTURED", "topic payments.events"]),
         ("type:asynchronous payments in:integrations", ["integration Payments to ledger"]),
         ("criticality:critical", ["integration Payments to ledger"]),
-        ("team:checkout in:integrations", [wording("integration-orders-to-payments")]),
+        ("team:checkout in:integrations", ["integration Orders to payments"]),
         ("team:checkout payment in:contracts", ["contract payments-api"]),
-        ("-type:asynchronous payments in:integrations", [wording("integration-orders-to-payments")]),
+        ("-type:asynchronous payments in:integrations", ["integration Orders to payments"]),
         ("system:nowhere payments", []),
         ("team:checkout in:systems", ["system Order Service"]),
         ("aptured", ["event payment.CAPTURED"]),
@@ -164,13 +163,11 @@ def test_a_revision_is_found_by_version_and_by_hash(approved: Integration, ann: 
     revision = approved.in_force
     assert revision is not None
     for text in ("orders-to-payments 1.0", "payments v1.0 in:revisions", f"{revision.content_hash[:8]} in:revisions"):
-        assert found(text, ann) == [wording("revision-orders-to-payments", "1.0")], text
+        assert found(text, ann) == ["revision Orders to payments 1.0"], text
     by_hash = found(revision.content_hash, ann)
-    assert by_hash[0] == wording("revision-orders-to-payments", "1.0")
-    assert by_hash[1:] == [
-        wording("release-orders-to-payments-in", 1, name=name) for name in ("Production", "Staging", "Local")
-    ]
-    assert found(f"{revision.etag} in:revisions", ann) == [wording("revision-orders-to-payments", "1.0")]
+    assert by_hash[0] == "revision Orders to payments 1.0"
+    assert by_hash[1:] == [f"release Orders to payments 1 in {name}" for name in ("Production", "Staging", "Local")]
+    assert found(f"{revision.etag} in:revisions", ann) == ["revision Orders to payments 1.0"]
     assert found("1.0", ann) == found("orders 9.9", ann) == found(revision.content_hash[:7], ann) == []
 
 

@@ -5,7 +5,6 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from registry.search import words
-from tests.wording import wording
 
 
 @pytest.mark.parametrize(
@@ -16,7 +15,7 @@ from tests.wording import wording
         ("HTTPServer_v2.orderID", "http server v2 order id"),
         ("POST /payments/{paymentId}", "post payments payment id"),
         ("VALIDATION_ERROR", "validation error"),
-        ("com.example.Order.PLACED.v1", wording("com-example-order-placed-v1")),
+        ("com.example.Order.PLACED.v1", "com example order placed v1"),
         ("Crème brûlée, Ångström, Łódź, Straße", "creme brulee angstrom lodz strasse"),
         ("cafe\u0301", "cafe"),
         ("支付 接口", "支 付 接 口"),

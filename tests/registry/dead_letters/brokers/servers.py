@@ -25,6 +25,7 @@ import pytest
 from server.processes import Process, kill_group, last_lines, spawn, stop, stop_all
 from server.processes import free_port as free_port
 from tests import tools
+from tests.programs import skip_without
 
 RABBITMQ = Path("/usr/lib/rabbitmq/bin/rabbitmq-server")
 ROOT = os.environ.get("RABBITMQ_ROOT", "")
@@ -42,14 +43,6 @@ broker = next(iter(held.list_topics(timeout=10).brokers.values()))
 print(f"{broker.host}:{broker.port}", flush=True)
 time.sleep(3600)
 """
-
-
-def missing(name: str) -> None:
-    """Skip the test because a broker is missing. With REQUIRE_BROKERS, let it fail instead."""
-    said = f"{name} is not installed here: what it does is not checked."
-    if os.environ.get("REQUIRE_BROKERS"):
-        pytest.fail(said)
-    pytest.skip(said)
 
 
 def answering(
@@ -119,7 +112,7 @@ class RabbitMQ:
 
     def start(self) -> None:
         if not Path(ROOT, *RABBITMQ.parts[1:]).exists() if ROOT else not RABBITMQ.exists():
-            missing("RabbitMQ (Debian's rabbitmq-server)")
+            skip_without("rabbitmq-server")
         self.home.mkdir(exist_ok=True)
         settings = self.home / "rabbitmq.conf"
         settings.write_text(
@@ -184,7 +177,7 @@ def nats(home: Path, *more: str) -> Iterator[str]:
     """Run a NATS server with JetStream and the arguments `more`, and yield its URL."""
     binary = shutil.which("nats-server", path=f"{os.environ['PATH']}{os.pathsep}/usr/sbin")
     if not binary:
-        missing("nats-server")
+        skip_without("nats-server")
     port = free_port()
     command = [str(binary), "-a", "127.0.0.1", "-p", str(port), "-js", "-sd", str(home), *more]
     with running(command, home / "nats.log", answers=listens(port)):
@@ -235,7 +228,7 @@ def java(*command: str) -> list[str]:
 def kafka_itself(home: Path) -> Iterator[tuple[str, str]]:
     """Run a real Kafka. Yield its host:port, and its URL for a user who only has granted rights."""
     if not shutil.which("java") or not (KAFKA / "jars").is_dir():
-        pytest.skip("Kafka itself is not here: see tests/tools/kafka/pom.xml.")
+        pytest.skip("Kafka: mvn -f tests/tools/kafka dependency:copy-dependencies")
     port, guarded, controller, password = free_port(), free_port(), free_port(), secrets.token_hex(8)
     settings = home / "server.properties"
     told = {"port": port, "guarded": guarded, "controller": controller, "home": home, "password": password}

@@ -43,7 +43,6 @@ from tests.registry.dead_letters.brokers.worlds import (
     World,
     eventually,
 )
-from tests.wording import wording
 
 pytestmark = pytest.mark.brokers
 
@@ -464,7 +463,7 @@ def test_what_nats_takes_for_a_copy_is_confirmed_only_if_it_is_one(
     assert broker.depth().messages == 1
     outcome = broker.send(other)
     assert (outcome.sent, broker.depth().messages) == (Sent.REFUSED, 1)
-    assert wording("took-it-for-a-copy") in outcome.why
+    assert "discarded it as a duplicate" in outcome.why
     # Wait for the end of the deduplication window of the test streams.
     time.sleep(2.2)
     assert (broker.send(other).sent, broker.depth().messages) == (Sent.CONFIRMED, 2)
@@ -500,7 +499,7 @@ def test_a_header_that_kafkas_client_cannot_read_holds_up_no_other(
     broker = at(world, place, opened)
     found = {each.body: each for each in broker.look("", 5).messages}
     assert sorted(found) == [b"after", b"{}"]
-    assert found[b"{}"].headers == (("kafka:headers", wording("its-headers-have-a-name-that")),)
+    assert found[b"{}"].headers == (("kafka:headers", "A header name is not UTF-8."),)
     assert broker.send(Outgoing(b"{}", found[b"{}"].headers)).sent == Sent.UNFIT, "it would go without them"
 
 
@@ -602,7 +601,7 @@ def test_what_rabbitmqs_client_cannot_read_of_a_message_holds_up_no_other(
 ) -> None:
     written, route, told = UNREADABLE[what]
     if what == "name in a table" and place.kind == "stream":
-        pytest.skip("Older streams keep no tables.")
+        pytest.skip("RabbitMQ 3 keeps no tables in the headers of a stream.")
     world.put(place, *letters(1))
     world.put_raw(place, b"{}", written, route)
     world.put(place, *letters(1))

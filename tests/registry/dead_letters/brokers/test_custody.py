@@ -20,7 +20,6 @@ from tests import letters
 from tests.faults.redrive.world import WRITTEN_DOWN_S
 from tests.registry.dead_letters.brokers import servers
 from tests.registry.dead_letters.brokers.worlds import ClassicWorld, Message, QuorumWorld, SqsWorld, World, eventually
-from tests.wording import wording
 
 pytestmark = pytest.mark.brokers
 
@@ -267,7 +266,7 @@ def test_nobody_takes_what_somebody_else_reads(quorum: QuorumWorld, classic: Cla
             other.basic_consume(place.name, lambda *told: None)
             assert collecting.collect(source.pk) == 0
             source.refresh_from_db()
-            assert source.trouble == wording("somebody-else-reads-and-only", name=place.name)
+            assert source.trouble == f"Another consumer reads {place.name}, and only one is allowed."
         assert harvested(source) == 1
 
 

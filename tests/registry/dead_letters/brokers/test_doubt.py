@@ -11,7 +11,6 @@ from registry.dead_letters.brokers import Busy, Outgoing, Place, Sent, Unreachab
 from tests.registry.dead_letters.brokers import servers
 from tests.registry.dead_letters.brokers.lines import line
 from tests.registry.dead_letters.brokers.worlds import NatsWorld, QuorumWorld, World
-from tests.wording import wording
 
 pytestmark = pytest.mark.brokers
 
@@ -83,7 +82,7 @@ def impatient(monkeypatch: pytest.MonkeyPatch) -> None:
 def test_nothing_is_handed_out_while_somebody_reads_or_the_queue_cannot_say() -> None:
     assert custody((3, 1), (3, 1), (5, 0)).ready() == 5
     assert custody((0, 0), (3, 0)).ready() == 0
-    with pytest.raises(Busy, match=wording.pattern("somebody-else-reads-orders")):
+    with pytest.raises(Busy, match="Another consumer reads orders"):
         custody((3, 1)).ready()
 
 

@@ -18,7 +18,6 @@ from registry.dead_letters.brokers import BrokerError, NoSuchPlace, Place, Unrea
 from registry.models import Environment, Integration
 from tests import letters
 from tests.registry.dead_letters.brokers import servers
-from tests.wording import wording
 
 pytestmark = pytest.mark.brokers
 
@@ -113,7 +112,7 @@ def test_the_address_that_was_checked_is_connected_to_and_has_to_bear_the_name(
         asked.clear()
         monkeypatch.setenv("SSL_CERT_FILE", str(told))
         with (
-            pytest.raises(BrokerError, match=wording.pattern("no-stream-of-orders")),
+            pytest.raises(BrokerError, match="no stream of orders"),
             connections.open(at, "orders") as held,
         ):
             held.depth()
@@ -216,7 +215,7 @@ def ours(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
 @pytest.mark.parametrize("login", ["", "key@", "key:@", ":secret@"])
 def test_sqs_is_asked_with_no_other_key_than_its_own(ours: None, login: str) -> None:
     with servers.hearing() as (url, heard):
-        with pytest.raises(Unreachable, match=wording.pattern("needs-a-key-and-its-secret")):
+        with pytest.raises(Unreachable, match="needs an access key and its secret"):
             connect("sqs", Place(url.replace("://", f"://{login}"), "orders"))
         assert heard == []
 

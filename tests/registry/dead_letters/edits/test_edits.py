@@ -13,7 +13,6 @@ from registry.models import DeadLetter, DeadLetterSource, Environment, Event, In
 from tests import letters as made
 from tests.on_call import oncall as oncall
 from tests.states import shared_fixture
-from tests.wording import wording
 
 ENVELOPE = {"specversion": "1.0", "id": "evt-1", "source": "/orders", "type": "order.placed"}
 HEADERS = [["traceparent", "00-1"], ["tenant", "blue"], ["ce_id", "evt-1"], ["x-death", [{"count": 1}]]]
@@ -103,7 +102,7 @@ def test_only_what_is_open_is_edited_by_who_may(letter: DeadLetter, oncall: Pers
 
 
 def test_what_is_no_json_any_more_is_refused(letter: DeadLetter, oncall: Person) -> None:
-    with pytest.raises(Invalid, match=wording.pattern("body-is-no-json")):
+    with pytest.raises(Invalid, match="body: is not JSON"):
         edits.edit(letter, body=b"{", headers=SHOWN, reason="Try", by=oncall)
 
 
@@ -114,7 +113,7 @@ def test_a_hidden_value_is_seen_by_who_may_and_says_why(letter: DeadLetter, onca
         actions.reveal(letter, "body/data/email", reason="Curious", by=mia)
     with pytest.raises(Invalid, match="reason: is missing"):
         actions.reveal(letter, "body/data/email", reason="", by=oncall)
-    with pytest.raises(Conflict, match=wording.pattern("nothing-is-hidden-there-2")):
+    with pytest.raises(Conflict, match="Nothing is hidden there"):
         actions.reveal(letter, "body", reason="All of it", by=oncall)
     assert actions.reveal(letter, "body/data/email", reason="The customer asks", by=oncall) == "ann@example.com"
     [event] = Event.objects.filter(kind="letter.revealed")

@@ -13,7 +13,6 @@ from registry.dead_letters.masking import HIDDEN, Mask
 from registry.dead_letters.payloads import Opened
 from registry.errors import Invalid
 from registry.services.text import Reading, browsed
-from tests.wording import wording
 
 HOSTILE = st.text(st.sampled_from("ab \t\r\n\x00\x07\x0c\x1b\x7f\x85\u2028\u202e\ufeff\ufffd\U0001f600"), max_size=30)
 VALUES = (
@@ -79,7 +78,7 @@ def test_lines_end_as_they_did(before: str, typed: str, after: str) -> None:
     [
         (b"\xff\xfe", "is not text"),
         (b"a\x00b", "is not text"),
-        (b"x" * (masking.MAX_SHOWN_LENGTH + 1), wording("is-too-long-to-be-changed")),
+        (b"x" * (masking.MAX_SHOWN_LENGTH + 1), "is too long to be changed here"),
     ],
 )
 def test_what_is_no_text_is_not_changed(before: bytes, why: str) -> None:
@@ -143,8 +142,8 @@ def test_a_header_keeps_its_kind() -> None:
         ([("raw", b"\xff")], [("raw", "fe")], "is not text"),
         ([("raw", "a\x00")], [("raw", "a")], "is not text"),
         ([("table", {"a": 1})], [("table", '{"a": 2}')], "is a table"),
-        ([("table", {"email": "x", "n": 1})], [("table", '{"email": "•••••", "n": 2}')], wording("stands-for-a-value")),
-        ([("email", "x")], [("mail", HIDDEN)], wording("stands-for-a-value")),
+        ([("table", {"email": "x", "n": 1})], [("table", '{"email": "•••••", "n": 2}')], "refers to a value"),
+        ([("email", "x")], [("mail", HIDDEN)], "refers to a value"),
         ([], [("", "x")], "is missing"),
     ],
 )

@@ -23,7 +23,6 @@ from registry.services.audit import events
 from tests import database
 from tests import letters as made
 from tests.registry.dead_letters.redrives.redriving import Begin, Stream, over, states
-from tests.wording import wording
 
 pytestmark = pytest.mark.django_db(transaction=True)
 
@@ -142,7 +141,7 @@ def test_an_edit_that_is_saved_while_its_letter_is_gathered_goes_out(
     together(fixed, gather)
     assert RedriveItem.objects.get().edit == letter.edits.get()
     job.refresh_from_db()
-    assert (job.state, job.second_because) == ("awaiting_approval", wording("an-edited-letter-is-among-them-2"))
+    assert (job.state, job.second_because) == ("awaiting_approval", "it contains an edited message")
 
 
 def somebody_waits() -> bool:

@@ -19,7 +19,6 @@ from registry.models import DeadLetterSource, Person, RedriveAttempt, RedriveIte
 from tests import letters as made
 from tests.registry.dead_letters.redrives.redriving import Begin, Killed, Stream, dies, driven, freed, states
 from tests.registry.dead_letters.redrives.wire import Line, line
-from tests.wording import wording
 
 Policy = DeadLetterSource.UnknownPolicy
 
@@ -82,7 +81,7 @@ def test_a_worker_that_dies_before_it_sends(
         assert job.state == "finished"
     else:
         assert (states(source), tried(job), stream.ids()) == (["uncertain"], ["unknown"], [])
-        assert job.trouble == wording("needs-a-decision-for-messages", 1)
+        assert job.trouble == "Needs a decision: it is unknown whether 1 message was delivered."
 
 
 @pytest.mark.parametrize("policy", Policy.values)
@@ -216,10 +215,10 @@ def test_what_no_topic_takes_is_open_again_and_stops_the_redrive(
     stream.client.delete(stream.name)
     job = driven(begun())
     assert states(source) == ["open", "queued", "queued"]
-    assert (job.state, job.paused_because) == ("paused", wording("the-last-letter-was-refused"))
+    assert (job.state, job.paused_because) == ("paused", "The last message was refused.")
     item = RedriveItem.objects.order_by("position").first()
     assert item is not None
-    assert (item.state, item.note) == ("refused", wording("there-is-no-stream", name=stream.name))
+    assert (item.state, item.note) == ("refused", f"There is no stream {stream.name}.")
 
 
 def test_a_refusal_says_nothing_of_an_earlier_attempt(
@@ -246,7 +245,7 @@ def test_a_broker_that_is_away_costs_no_attempt(source: DeadLetterSource, stream
         assert sending.advance(job.pk) == 0
     job.refresh_from_db()
     assert (job.state, job.setbacks, tried(job)) == ("canary", 2, [])
-    assert job.trouble.startswith(wording("redis-does-not-answer"))
+    assert job.trouble.startswith("Redis is not responding")
     assert job.next_send_at is not None
     assert sending.drive() == 0, "it waits a little"
     type(source.broker).objects.update(url=kept)
@@ -274,7 +273,7 @@ def test_after_a_restore_nothing_is_sent_by_itself(
     assert states(source) == ["uncertain", "uncertain", "uncertain", "open"]
     for each in (job, waiting):
         each.refresh_from_db()
-        assert (each.state, each.paused_because) == ("paused", wording("the-database-was-restored-from"))
+        assert (each.state, each.paused_because) == ("paused", "The database was restored from a backup.")
     assert sending.drive() == 0
     assert len(stream.ids()) == 1
     jobs.resume(waiting, by=oncall)

@@ -17,7 +17,6 @@ from tests import landscape
 from tests import letters as made
 from tests.registry.dead_letters.redrives import redriving
 from tests.registry.dead_letters.redrives.redriving import Begin, Stream, driven
-from tests.wording import wording
 
 
 def test_a_redrive_that_fails_in_an_unknown_way_keeps_no_other_from_being_sent(
@@ -31,7 +30,7 @@ def test_a_redrive_that_fails_in_an_unknown_way_keeps_no_other_from_being_sent(
     assert stream.ids() == [letter.wire_id]
     broken.refresh_from_db()
     assert (broken.state, broken.setbacks, broken.lease_until) == ("selecting", 1, None)
-    assert broken.trouble == wording("attributeerror-while-it-was")
+    assert broken.trouble == "AttributeError while sending. See the worker's log."
     assert broken.next_send_at
     assert broken.next_send_at > timezone.now()
     [said] = [each.getMessage() for each in caplog.records]
@@ -75,7 +74,7 @@ def test_many_letters_take_two_people_however_many_redrives_they_are_in(
     chosen = [made.letter(source) for _ in range(8)]
     first = gathered(begun(*chosen[:3]))
     assert (first.state, first.second_because) == ("canary", "")
-    because = wording("together-with-the-that-otto", 3, 24, 5, 4)
+    because = "together with the 3 that Otto Ops sent alone in the last 24 hours, 5 messages are more than 4"
     assert second_because(source, chosen[3:5], by=oncall) == because
     assert (second_because(source, chosen[3:4], by=oncall), second_because(source, chosen[3:7], by=cora)) == ("", "")
     second = gathered(begun(*chosen[3:5]))

@@ -18,7 +18,6 @@ from registry.models import DeadLetter, DeadLetterSource, Integration, PayloadEd
 from registry.services.live import overrides
 from tests import letters as made
 from tests.registry.dead_letters.redrives.redriving import reported, without_guards
-from tests.wording import wording
 
 
 def test_a_plan_says_all_that_is_known(source: DeadLetterSource, oncall: Person, approved: Integration) -> None:
@@ -36,7 +35,7 @@ def test_a_plan_says_all_that_is_known(source: DeadLetterSource, oncall: Person,
     assert (plan.failing_schema, plan.checked_schema, plan.unchecked_schema) == (1, 2, 1)
     assert plan.forbidden == (
         Forbidden(
-            wording("payments-api-validation-error", 400),
+            "payments-api: 400 VALIDATION_ERROR, fix the request",
             *("payments-api", "400", "VALIDATION_ERROR", "fix_request"),
             letters=1,
         ),
@@ -107,7 +106,7 @@ def test_more_than_one_redrive_sends_are_refused_before_anything_else_is_looked_
     monkeypatch.setattr("registry.dead_letters.redrives.plan.MAX_LETTERS", 2)
     with CaptureQueriesContext(connection) as captured:
         plan = make_plan(source, Selector(), by=oncall)
-    assert plan.refusals == (wording("one-redrive-sends-at-most", 2),)
+    assert plan.refusals == ("One redrive sends at most 2 messages; choose fewer.",)
     assert (plan.total, plan.others, plan.sending) == (3, 3, 0)
     assert (plan.forbidden, plan.failing_schema, plan.keyed, plan.overtaken) == ((), 0, 0, Overtaken())
     read = [each["sql"] for each in captured if 'FROM "registry_deadletter"' in each["sql"]]
@@ -123,7 +122,7 @@ def test_a_plan_that_takes_too_long_is_given_up_with_a_word_of_how_to_ask(
     monkeypatch.setattr("registry.dead_letters.redrives.plan.MAX_PLAN_MS", 50)
     with psycopg.connect(**connection.get_connection_params() | {"cursor_factory": None}) as another:
         another.execute("LOCK TABLE registry_deadletter")
-        with pytest.raises(Invalid, match=wording.pattern("are-too-many-to-look-at")):
+        with pytest.raises(Invalid, match="are too many to check"):
             make_plan(source, Selector(), by=oncall)
         another.rollback()
     assert make_plan(source, Selector(), by=oncall).total == 1
@@ -133,9 +132,9 @@ def test_a_plan_needs_the_second_by_what_it_holds(source: DeadLetterSource, onca
     route = route_of(source)
     assert second_because(route, 100, 0, by=oncall) == ""
     many = second_because(route, 101, 2, by=oncall)
-    assert many == wording("messages-are-more-than-of-them", 101, 100, 2)
+    assert many == "101 messages are more than 100; 2 of them are edited"
     source.integration.criticality = "critical"
-    assert second_because(route, 1, 0, by=oncall) == wording("orders-to-payments-is-critical")
+    assert second_because(route, 1, 0, by=oncall) == "Orders to payments is critical"
 
 
 def test_an_override_of_the_rate_counts(source: DeadLetterSource, oncall: Person) -> None:
@@ -157,7 +156,7 @@ def test_nothing_is_planned_where_no_design_is_served(source: DeadLetterSource, 
     without_guards("DELETE FROM registry_release")
     assert not Release.objects.exists()
     [refusal, *_] = make_plan(source, Selector(), by=oncall).refusals
-    assert refusal.startswith(wording("nothing-of-orders-to-payments"))
+    assert refusal.startswith("Nothing of Orders to payments is served in Production")
 
 
 def test_who_may_not_redrive_plans_nothing(source: DeadLetterSource, mallory: Person) -> None:
@@ -170,7 +169,7 @@ FAILURES = {
     ("Error", "status code: 400"): True,
     ("Error", "HTTP/1.1 400"): True,
     ("Error", "400 Client Error: Bad Request for url"): True,
-    ("Error", wording("the-provider-answered", 400)): True,
+    ("Error", "the provider answered 400"): True,
     ("Error", "failed (400)"): True,
     ("Error", "code=400, try later"): True,
     ("Error", "VALIDATION_ERROR: total"): True,

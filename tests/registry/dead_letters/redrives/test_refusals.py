@@ -16,12 +16,11 @@ from tests.registry.dead_letters.brokers import servers
 from tests.registry.dead_letters.brokers.worlds import NatsWorld, QuorumWorld, World
 from tests.registry.dead_letters.redrives import redriving
 from tests.registry.dead_letters.redrives.redriving import Begin, driven, states
-from tests.wording import wording
 
 pytestmark = pytest.mark.brokers
 WORLDS = {"nats": (NatsWorld, servers.nats), "rabbitmq": (QuorumWorld, servers.rabbitmq)}
 UNFIT = {
-    "nats": ([["größe", "x"]], wording("nats-cannot-carry-a-header")),
+    "nats": ([["größe", "x"]], "NATS cannot carry a header called 'größe'."),
     "rabbitmq": ([["amqp:reply_to", "amq.rabbitmq.reply-to"]], "fast reply consumer does not exist"),
 }
 
@@ -106,9 +105,9 @@ def test_what_no_queue_takes_is_refused_though_confirms_alone_say_yes(
         made.letter(source)
     world.remove(topic)
     job = driven(begun())
-    assert (job.state, job.paused_because) == ("paused", wording("the-last-letter-was-refused"))
+    assert (job.state, job.paused_because) == ("paused", "The last message was refused.")
     assert states(source) == ["open", "queued", "queued"]
-    assert told(source)[0] == ("refused", wording("no-queue-takes-what-is-sent", name=topic.name))
+    assert told(source)[0] == ("refused", f"No queue is bound to {topic.name}.")
 
 
 def test_an_exchange_nothing_is_bound_to_refuses(
@@ -122,7 +121,7 @@ def test_an_exchange_nothing_is_bound_to_refuses(
     with world.connection.channel() as channel:
         channel.exchange_declare(topic.name, "fanout")
         assert driven(begun(letter)).state == "paused"
-        assert told(source)[1] == ("refused", wording("no-queue-takes-what-is-sent", name=topic.name))
+        assert told(source)[1] == ("refused", f"No queue is bound to {topic.name}.")
         channel.queue_bind(topic.name, topic.name)
     assert driven(begun(letter)).state == "finished"
     assert (states(source), lying(source, topic)) == (["presumed_resolved"], 1)
@@ -135,9 +134,9 @@ def test_what_a_full_queue_does_not_take_is_open_again_and_goes_once_there_is_ro
     for _ in range(4):
         made.letter(source)
     job = driven(begun())
-    assert (job.state, job.paused_because) == ("paused", wording("of-the-last-messages-was", 3, 1))
+    assert (job.state, job.paused_because) == ("paused", "Of the last 3 messages 1 was refused.")
     assert states(source) == ["presumed_resolved", "presumed_resolved", "open", "queued"]
-    assert told(source)[2] == ("refused", wording("rabbitmq-refused-it-the-queue"))
+    assert told(source)[2] == ("refused", "RabbitMQ refused it: the queue is full or not available.")
     world.empty(topic)
     jobs.cancel(job, why="The queue was full", by=oncall)
     assert driven(begun(*source.letters.filter(state="open"))).state == "finished"

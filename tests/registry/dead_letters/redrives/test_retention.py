@@ -25,9 +25,8 @@ from registry.models import (
 )
 from tests import letters as made
 from tests.registry.dead_letters.redrives.redriving import Begin, Killed, Stream, dies, driven, freed, states
-from tests.wording import wording
 
-OVER = wording("its-retention-period-of-days", 30)
+OVER = "Its retention period of 30 days is over."
 
 
 def old(source: DeadLetterSource, **more: Any) -> DeadLetter:

@@ -17,7 +17,6 @@ from registry.errors import Conflict
 from registry.models import DeadLetter, DeadLetterSource, Person, RedriveAttempt, RedriveItem, RedriveJob
 from tests import letters as made
 from tests.registry.dead_letters.redrives.redriving import Begin, Killed, Stream, dies, driven, freed, over, states
-from tests.wording import wording
 
 State = DeadLetter.State
 
@@ -48,9 +47,9 @@ def test_a_letter_that_comes_back_descends_from_what_was_sent(source: DeadLetter
 
 def test_it_is_parked_when_it_died_of_the_same_or_too_often(source: DeadLetterSource, sent: RedriveAttempt) -> None:
     of_the_same = returns.came_back(source, found(sent), timezone.now(), group_key=sent.letter.group.key)
-    assert of_the_same.parked_why == wording("it-died-of-the-same-as")
+    assert of_the_same.parked_why == "It failed with the same cause as before."
     source.max_redrives = 1
-    assert returns.came_back(source, found(sent), timezone.now()).parked_why == wording("it-was-sent-again-once")
+    assert returns.came_back(source, found(sent), timezone.now()).parked_why == "It was sent again once."
 
 
 def test_numbers_anybody_can_make_up_are_strangers(source: DeadLetterSource, sent: RedriveAttempt) -> None:
@@ -70,8 +69,8 @@ def test_what_does_not_fit_what_was_sent_is_a_stranger_and_told_why(
         returns.came_back(source, other_root, timezone.now()),
     ]
     assert told == [
-        Lineage(told=wording("its-headers-name-an-attempt-of")),
-        Lineage(told=wording("its-headers-name-a-redrive")),
+        Lineage(told="Its headers name a redrive attempt that does not exist for this source."),
+        Lineage(told="Its headers name a redrive attempt of another message."),
     ]
     assert returns.came_back(source, Found("1-1", b"{}"), timezone.now()) == STRANGER
     assert states(source) == ["published"]
@@ -118,7 +117,7 @@ def test_any_that_comes_back_stops_the_first_waves(
     sending.advance(job.pk)
     returns.came_back(source, found(RedriveAttempt.objects.get()), timezone.now())
     job = driven(job)
-    assert (job.state, job.paused_because) == ("paused", wording("the-last-letter-came-back"))
+    assert (job.state, job.paused_because) == ("paused", "The last message failed again.")
     jobs.resume(job, by=oncall)
     assert driven(job).state == "finished"
     assert len(stream.ids()) == 30
@@ -133,12 +132,12 @@ def test_more_than_a_share_that_comes_back_stops_the_rest(source: DeadLetterSour
         RedriveItem.objects.filter(pk=item.pk).update(settled_at=now + timedelta(seconds=place))
     came = RedriveItem.objects.filter(letter__in=chosen[10:15])
     came.update(came_back=True)
-    assert waves.too_many_back(job) == wording("of-the-last-messages-failed-again", 15, 5)
+    assert waves.too_many_back(job) == "Of the last 15 messages 5 failed again."
     RedriveItem.objects.filter(letter=chosen[59]).update(came_back=True)
     came.filter(letter__in=chosen[10:11]).update(came_back=False)
     assert waves.too_many_back(job) == "", "5 of the last 50 are 10 per cent"
     RedriveItem.objects.filter(letter=chosen[58]).update(came_back=True)
-    assert waves.too_many_back(job) == wording("of-the-last-messages-failed-again", 50, 6)
+    assert waves.too_many_back(job) == "Of the last 50 messages 6 failed again."
     job.resumed_at = now + timedelta(seconds=100)
     assert waves.too_many_back(job) == "", "somebody looked at those"
 
@@ -183,7 +182,7 @@ def test_a_consumer_may_say_so_before_its_confirmation_is_written_down(
         [first.wire_id, second.wire_id],
     )
     assert set(RedriveAttempt.objects.values_list("state", "why")) == {
-        ("confirmed", wording("its-consumer-reported-it-done"))
+        ("confirmed", "Its consumer reported that it was processed.")
     }
     assert set(RedriveItem.objects.values_list("state", flat=True)) == {"sent"}
     assert list(first.moves.values_list("was", "became"))[-2:] == [
@@ -356,7 +355,7 @@ def test_no_wave_begins_before_somebody_would_have_seen_the_last_one_come_back(
         RedriveJob.objects.update(next_send_at=None)
         sending.advance(job.pk)
         job.refresh_from_db()
-        assert (job.wave, job.trouble, len(stream.ids())) == (0, wording("waits-until-its-dead-letters"), 1)
+        assert (job.wave, job.trouble, len(stream.ids())) == (0, "Waiting until the source's dead letters are read.", 1)
     read_through(earlier - timedelta(seconds=4))
     sending.advance(job.pk)
     job.refresh_from_db()
@@ -372,7 +371,7 @@ def test_the_rest_waits_while_nobody_could_see_it_fail(source: DeadLetterSource,
     read_through(timezone.now() - timedelta(minutes=6))
     sending.advance(job.pk)
     job.refresh_from_db()
-    assert (job.trouble, stream.ids()) == (wording("waits-until-its-dead-letters"), [])
+    assert (job.trouble, stream.ids()) == ("Waiting until the source's dead letters are read.", [])
     read_through(timezone.now() - timedelta(minutes=4))
     assert sending.advance(job.pk) == 1
 
@@ -386,7 +385,7 @@ def test_none_is_presumed_done_before_somebody_would_have_seen_it_come_back(
         assert recovery.presume(at=over()) == 0
     read_through(at + timedelta(seconds=source.returns_within_seconds))
     assert recovery.presume(at=over()) == 1
-    assert DeadLetter.objects.get().why == wording("it-did-not-come-back")
+    assert DeadLetter.objects.get().why == "It did not fail again."
 
 
 def test_where_nobody_reads_any_more_letters_stay_sent_until_their_retention_is_over(
@@ -395,7 +394,7 @@ def test_where_nobody_reads_any_more_letters_stay_sent_until_their_retention_is_
     DeadLetterSource.objects.update(is_active=False, read_through_at=None)
     assert recovery.presume(at=over(days=source.retention_days - 1)) == 0
     assert recovery.presume(at=over(days=source.retention_days)) == 1
-    assert DeadLetter.objects.get().why == wording("nobody-read-whether-it-came")
+    assert DeadLetter.objects.get().why == "Its retention period ended before its dead letters were read again."
 
 
 def test_a_source_that_is_only_counted_is_redriven_no_further(
@@ -407,7 +406,7 @@ def test_a_source_that_is_only_counted_is_redriven_no_further(
     sending.advance(job.pk)
     DeadLetterSource.objects.update(mode="counts")
     job = driven(job)
-    said = wording("this-source-is-only-counted")
+    said = "This source is only counted now, so messages that fail again would not be noticed. See its settings."
     assert (job.state, job.paused_because, len(stream.ids())) == ("paused", said, 1)
-    with pytest.raises(Conflict, match=wording.pattern("is-only-counted-now")):
+    with pytest.raises(Conflict, match="is only counted now"):
         jobs.resume(job, by=oncall)

@@ -1,5 +1,6 @@
 """Redriven messages are sent in waves, within the rate limit, in order, and only as the current design permits."""
 
+import re
 from datetime import timedelta
 from typing import Any
 
@@ -35,7 +36,6 @@ from tests.registry.dead_letters.redrives.redriving import (
     states,
     without_guards,
 )
-from tests.wording import wording
 
 
 def test_a_letter_goes_back_as_it_was(source: DeadLetterSource, stream: Stream, begun: Begin) -> None:
@@ -69,7 +69,7 @@ def test_what_is_only_word_of_a_message_is_not_sent_unless_somebody_wrote_the_me
     driven(jobs.approve(job, by=zoe))
     assert [each["body"] for each in stream.messages()] == ['{"order": 7}']
     item = RedriveItem.objects.get(letter=word)
-    assert (item.state, item.note) == ("skipped", wording("the-message-itself-was-not"))
+    assert (item.state, item.note) == ("skipped", "The message itself was not collected. Kafka did not copy it.")
     word.refresh_from_db()
     assert word.state == "open"
 
@@ -117,7 +117,7 @@ def test_a_redrive_that_needs_two_waits_for_the_second(
     job = begun()
     assert sending.advance(job.pk) == 0
     job.refresh_from_db()
-    assert (job.state, job.second_because) == ("awaiting_approval", wording("orders-to-payments-is-critical"))
+    assert (job.state, job.second_because) == ("awaiting_approval", "Orders to payments is critical")
     with pytest.raises(NotAllowed, match="Someone else"):
         jobs.approve(job, by=oncall)
     jobs.approve(job, by=zoe)
@@ -134,7 +134,7 @@ def test_nothing_is_sent_while_the_consumers_breaker_is_open(
     report = reported(source, "open")
     assert sending.advance(job.pk) == 0
     job.refresh_from_db()
-    said = wording("waiting-for-the-circuit", 1, 1)
+    said = "Waiting for the circuit breaker. The breaker of payments-api is open in 1 of 1 instance."
     assert (job.state, job.trouble, stream.ids()) == ("canary", said, [])
     InstanceReport.objects.filter(pk=report.pk).update(breakers={"payments-api": {"state": "half_open", "since": ""}})
     assert driven(job).state == "finished"
@@ -161,7 +161,7 @@ def test_the_oldest_letter_of_a_key_goes_first_and_one_that_is_uncertain_holds_t
     RedriveJob.objects.update(wave=2, state="running")
     job = driven(job)
     assert stream.ids() == [early.wire_id, other.wire_id]
-    assert job.trouble == wording("needs-a-decision-for-messages", 1)
+    assert job.trouble == "Needs a decision: it is unknown whether 1 message was delivered."
     actions.settle_uncertain(early, arrived=False, why="Not in the topic", by=oncall)
     item.refresh_from_db()
     assert (states(source), item.state) == (["queued", "queued", "presumed_resolved"], "waiting")
@@ -179,7 +179,7 @@ def test_what_can_no_longer_be_gathered_waits_for_a_person_and_holds_up_nobody(
     assert sending.drive() == 1
     job.refresh_from_db()
     other.refresh_from_db()
-    said = wording("its-messages-cant-be-collected", 3)
+    said = "Its messages can't be collected. q: is shorter than 3 characters. Enter more characters."
     assert (job.state, job.paused_because, other.state) == ("paused", said, "finished")
 
 
@@ -196,7 +196,7 @@ def test_no_broker_is_called_for_letters_that_wait_for_a_person(
     monkeypatch.setattr(connections, "open", dies)
     assert sending.advance(freed(job).pk) == 0
     job.refresh_from_db()
-    assert job.trouble == wording("needs-a-decision-for-messages", 1)
+    assert job.trouble == "Needs a decision: it is unknown whether 1 message was delivered."
     DeadLetterSource.objects.update(unknown_policy="resend")
     with pytest.raises(Killed):
         sending.advance(job.pk)
@@ -220,7 +220,7 @@ def test_one_that_did_not_arrive_is_open_where_its_redrive_has_ended(
     item = RedriveItem.objects.get(letter=late)
     assert (item.state, item.note) == (
         "skipped",
-        wording("letter-of-the-same-key-is", pk=early.pk),
+        f"Message {early.pk} of the same key is older, was refused, and is open.",
     )
     actions.archive(source, [early.pk], why="Not needed any more", by=oncall)
     assert driven(begun(late)).state == "finished"
@@ -248,7 +248,7 @@ def test_a_letter_that_was_refused_is_not_overtaken_by_its_key(
     first, second = gathered(begun(bad, behind, other)), begun(elsewhere)
     sending.advance(second.pk)
     second.refresh_from_db()
-    assert (second.trouble, stream.ids()) == (wording("waits-for-older-letters-of-the"), [])
+    assert (second.trouble, stream.ids()) == ("Waiting for older messages with the same keys.", [])
     assert (driven(first).state, driven(second).state) == ("finished", "finished")
     assert (stream.ids(), states(source)) == ([other.wire_id], ["open", "open", "presumed_resolved", "open"])
     notes = RedriveItem.objects.order_by("letter").values_list("letter", "state")
@@ -266,7 +266,7 @@ def test_an_earlier_redrive_waits_for_an_older_letter_of_a_later_one(
         # Between two queries, the older message could change its state and be missed by both.
         found = claiming._others(first, {"order-1"})
     assert list(found.waiting.values()) == [(old.died_at, old.pk)]
-    assert driven(first).trouble == wording("waits-for-older-letters-of-the")
+    assert driven(first).trouble == "Waiting for older messages with the same keys."
     assert driven(second).state == driven(first).state == "finished"
     assert stream.ids() == [old.wire_id, young.wire_id]
 
@@ -277,7 +277,7 @@ def test_what_the_design_says_not_to_retry_is_left_out(source: DeadLetterSource,
     job = driven(begun())
     assert stream.ids() == [good.wire_id]
     item = RedriveItem.objects.get(letter=bad)
-    assert (item.state, item.note) == ("skipped", wording("payments-api-validation-error", 400))
+    assert (item.state, item.note) == ("skipped", "payments-api: 400 VALIDATION_ERROR, fix the request")
     assert (job.total, job.state, states(source)) == (1, "finished", ["open", "presumed_resolved"])
     driven(begun(bad, override_reason="The provider had it wrong"))
     assert stream.ids() == [good.wire_id, bad.wire_id]
@@ -292,7 +292,7 @@ def test_what_is_sent_is_the_newest_edit_and_two_people_agree_to_it(
         given = [("tenant", tenant)]
         seen = edits.edit(letter, body=None, headers=given, reason="Wrong tenant", seen=seen, by=oncall).pk
     job = driven(begun(letter))
-    assert (job.state, job.second_because) == ("awaiting_approval", wording("an-edited-letter-is-among-them-2"))
+    assert (job.state, job.second_because) == ("awaiting_approval", "it contains an edited message")
     jobs.approve(job, by=zoe)
     driven(job)
     [message] = stream.messages()
@@ -325,7 +325,7 @@ def test_a_topic_the_design_no_longer_names_is_not_sent_to(
     job = begun()
     DeadLetterSource.objects.update(topic="somewhere.else")
     job = driven(job)
-    said = wording("the-design-in-force-in")
+    said = "The design in force in Production no longer names somewhere.else."
     assert (job.state, job.paused_because, stream.ids()) == ("paused", said, [])
     with pytest.raises(Conflict, match="no longer names"):
         jobs.resume(job, by=oncall)
@@ -336,7 +336,7 @@ def test_the_same_key_is_the_same_redrive(source: DeadLetterSource, oncall: Pers
     given: dict[str, Any] = {"reason": "Again", "idempotency_key": "once", "by": oncall}
     job = jobs.draft(source, {"letters": [first.pk]}, **given)
     assert jobs.draft(source, Selector(letters=(first.pk,)), **given) == job
-    with pytest.raises(Conflict, match=wording.pattern("used-for-another-redrive")):
+    with pytest.raises(Conflict, match="used for another redrive"):
         jobs.draft(source, {"letters": [second.pk]}, **given)
     assert RedriveJob.objects.count() == 1
 
@@ -355,7 +355,7 @@ def test_a_redrive_is_refused_with_what_is_wrong(source: DeadLetterSource, oncal
         with pytest.raises(Invalid):
             jobs.draft(source, selector, **given, by=oncall)
     actions.archive(source, [letter.pk], why="Old", by=oncall)
-    with pytest.raises(Conflict, match=wording.pattern("none-of-these-letters-is-open")):
+    with pytest.raises(Conflict, match=re.escape("None of these messages is open.")):
         jobs.draft(source, {"letters": [letter.pk]}, **given, by=oncall)
 
 
@@ -363,10 +363,10 @@ def test_only_who_drafted_it_begins_it(source: DeadLetterSource, oncall: Person,
     cora.groups.add(landscape.group_of("on-call"))
     letter = made.letter(source)
     job = jobs.draft(source, {"letters": [letter.pk]}, reason="Again", idempotency_key="once", by=oncall)
-    with pytest.raises(NotAllowed, match=wording.pattern("only-the-person-who-drafted")):
+    with pytest.raises(NotAllowed, match="Only the person who drafted"):
         jobs.start(job, by=cora)
     jobs.start(job, by=oncall)
-    with pytest.raises(Conflict, match=wording.pattern("is-gathering-letters-by-now")):
+    with pytest.raises(Conflict, match="is collecting messages now"):
         jobs.start(job, by=oncall)
 
 

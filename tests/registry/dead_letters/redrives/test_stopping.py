@@ -14,7 +14,6 @@ from registry.models import DeadLetterSource, RedriveJob
 from tests import database
 from tests import letters as made
 from tests.registry.dead_letters.redrives.redriving import Begin, without_guards
-from tests.wording import wording
 
 SENT = 20_000
 FILL = """
@@ -54,13 +53,13 @@ def test_what_was_refused_for_what_it_is_is_not_counted(job: RedriveJob) -> None
     change = f"UPDATE registry_redriveitem SET {{}} WHERE job_id = {job.pk} AND position"
     without_guards(change.format("state = 'refused', is_unfit = true") + " > 24900")
     without_guards(change.format("came_back = true") + " BETWEEN 24891 AND 24896")
-    assert waves.too_many_back(job) == wording("of-the-last-messages-failed-again", 50, 6)
+    assert waves.too_many_back(job) == "Of the last 50 messages 6 failed again."
 
 
 def test_it_says_in_words_what_stopped_it() -> None:
-    assert waves.stopped_by(1, back=1, refused=0) == wording("the-last-letter-came-back")
-    assert waves.stopped_by(1, back=0, refused=1) == wording("the-last-letter-was-refused")
-    assert waves.stopped_by(11, back=2, refused=1) == wording("of-the-last-messages-failed", 11, 2, 1)
+    assert waves.stopped_by(1, back=1, refused=0) == "The last message failed again."
+    assert waves.stopped_by(1, back=0, refused=1) == "The last message was refused."
+    assert waves.stopped_by(11, back=2, refused=1) == "Of the last 11 messages 2 failed again and 1 was refused."
 
 
 def rows_read(job: RedriveJob) -> int:

@@ -11,7 +11,6 @@ from registry import origin
 from registry.models import ChainHead, Event, Integration, Person
 from registry.services.audit import events
 from registry.services.authoring import integrations
-from tests.wording import wording
 
 SECOND = "chain = 'orders-to-payments' AND sequence = 2"
 
@@ -62,7 +61,7 @@ def test_a_whole_trail_has_no_faults(told: Integration) -> None:
 )
 def test_a_changed_event_is_found(told: Integration, without_triggers: Callable[[str], None], column: str) -> None:
     without_triggers(f"UPDATE registry_event SET {column} = 'forged' WHERE {SECOND}")
-    assert faults() == [(2, wording("was-changed-after-it-was"))]
+    assert faults() == [(2, "was changed after it was written")]
 
 
 def test_an_event_changed_with_its_hash_is_found(told: Integration, without_triggers: Callable[[str], None]) -> None:
@@ -71,32 +70,32 @@ def test_an_event_changed_with_its_hash_is_found(told: Integration, without_trig
     without_triggers(
         f"UPDATE registry_event SET subject = 'forged', hash = '{events.event_hash(event)}' WHERE {SECOND}"
     )
-    assert faults() == [(3, wording("does-not-continue-from-the"))]
+    assert faults() == [(3, "does not continue from the event before it")]
 
 
 def test_a_moved_moment_is_found(told: Integration, without_triggers: Callable[[str], None]) -> None:
     without_triggers(f"UPDATE registry_event SET at = at - interval '1 day' WHERE {SECOND}")
-    assert faults() == [(2, wording("was-changed-after-it-was"))]
+    assert faults() == [(2, "was changed after it was written")]
 
 
 def test_a_removed_event_is_found(told: Integration, without_triggers: Callable[[str], None]) -> None:
     without_triggers(f"DELETE FROM registry_event WHERE {SECOND}")
-    assert faults() == [(3, wording("follows-a-gap-missing", 2))]
+    assert faults() == [(3, "follows a gap: 2 missing")]
 
 
 def test_a_tail_that_was_cut_off_is_found(told: Integration, without_triggers: Callable[[str], None]) -> None:
     without_triggers("DELETE FROM registry_event WHERE chain = 'orders-to-payments' AND sequence > 2")
-    assert faults() == [(4, wording("is-missing-the-chain-ends-at", 2, 4))]
+    assert faults() == [(4, "is missing: the chain ends at 2 and should end at 4")]
 
 
 def test_a_chain_that_was_removed_is_found(told: Integration, without_triggers: Callable[[str], None]) -> None:
     without_triggers("DELETE FROM registry_event WHERE chain = 'orders-to-payments'")
-    assert faults() == [(4, wording("is-missing-the-chain-ends-at", 0, 4))]
+    assert faults() == [(4, "is missing: the chain ends at 0 and should end at 4")]
 
 
 def test_a_removed_head_is_found(told: Integration, without_triggers: Callable[[str], None]) -> None:
     without_triggers("DELETE FROM registry_chainhead WHERE chain = 'orders-to-payments'")
-    assert faults() == [(4, wording("belongs-to-a-chain-without-a"))]
+    assert faults() == [(4, "belongs to a chain whose last event is not recorded")]
 
 
 def test_a_last_event_that_was_replaced_is_found(told: Integration, without_triggers: Callable[[str], None]) -> None:
@@ -105,17 +104,17 @@ def test_a_last_event_that_was_replaced_is_found(told: Integration, without_trig
     without_triggers(
         f"UPDATE registry_event SET subject = 'forged', hash = '{events.event_hash(event)}' WHERE id = {event.pk}"
     )
-    assert faults() == [(4, wording("is-not-the-event-the-chains"))]
+    assert faults() == [(4, "is not the last event recorded for this chain")]
 
 
 def test_the_command_says_so(told: Integration, without_triggers: Callable[[str], None]) -> None:
     out, err = io.StringIO(), io.StringIO()
     call_command("verify_trail", stdout=out)
-    assert out.getvalue().endswith(wording("in-chains-read-every-hash-is", 2))
+    assert out.getvalue().endswith("in 2 chains read; every hash is right.\n")
     without_triggers(f"UPDATE registry_event SET kind = 'forged' WHERE {SECOND}")
     with pytest.raises(CommandError, match="1 fault found"):
         call_command("verify_trail", stderr=err)
-    assert err.getvalue() == wording("orders-to-payments-was-changed", 2)
+    assert err.getvalue() == "orders-to-payments 2: was changed after it was written\n"
 
 
 def test_each_chain_counts_for_itself(told: Integration) -> None:

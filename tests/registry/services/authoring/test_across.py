@@ -19,7 +19,6 @@ from registry.services.authoring import across as landscapes
 from registry.services.review import submitting
 from tests import landscape as sample
 from tests.strategies import records
-from tests.wording import wording
 
 Sign = Callable[..., None]
 
@@ -59,7 +58,7 @@ def test_a_chain_is_told_with_the_numbers_of_every_link(above: Integration, inte
     assert [each.title for each in found.others] == ["draft 0.1 of shop-to-orders"]
     [seen_from_above] = across_of(above)
     assert (seen_from_above.code, seen_from_above.message) == (found.code, found.message)
-    assert [each.title for each in seen_from_above.others] == [wording("draft-of-orders-to-payments", "0.1")]
+    assert [each.title for each in seen_from_above.others] == ["draft 0.1 of orders-to-payments"]
 
 
 def test_what_is_in_force_is_compared_and_not_the_draft_after_it(
@@ -143,7 +142,7 @@ def test_topics_and_events_are_compared_by_name_and_type(integration: Integratio
             ["topics[orders.events]"],
         ),
         "events[order.PLACED].data_schema": (
-            wording("com-example-order-placed-has"),
+            "com.example.order.placed has a different schema in second.",
             ["events[order.PLACED]"],
         ),
     }

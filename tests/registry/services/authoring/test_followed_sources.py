@@ -11,7 +11,6 @@ from registry.services.authoring import descriptions, followed_sources, readines
 from registry.services.authoring.description_updates import Selection
 from tests import landscape, states
 from tests.registry.importers.samples import ADDRESS, PAYMENTS, changed, zipped
-from tests.wording import wording
 
 
 def follow(host, by, path="api/openapi.yaml", **options):
@@ -46,7 +45,7 @@ def test_a_change_waits_for_the_review_and_then_becomes_the_next_draft(source, f
     assert (an_hour_later(file_host, PAYMENTS).outcome, Event.objects.count()) == ("unchanged", events)
 
     assert an_hour_later(file_host, stricter).outcome == "changed"
-    assert readiness.of(newest()).verdict.breaking == [wording("post-payments-dryrun-query-is")]
+    assert readiness.of(newest()).verdict.breaking == ["POST /payments: dryRun (query) is now required."]
     assert Notice.objects.get(kind="description.changed").person == ann
     an_hour_later(file_host, changed("type: integer", "type: string"))
     assert not readiness.of(newest()).is_ready
@@ -72,7 +71,7 @@ def test_a_change_that_the_record_does_not_show_still_changes_the_etag(source, f
 def test_failures_name_the_file_change_nothing_and_notify_once(source, file_host):
     before = newest().etag, Event.objects.count()
     for path, response, message in (
-        ("api/openapi.yaml", "<!DOCTYPE html><title>Sign in", wording("api-openapi-yaml-line-is-a", 1)),
+        ("api/openapi.yaml", "<!DOCTYPE html><title>Sign in", "api/openapi.yaml: line 1: is a web page"),
         ("api/openapi.yaml", 302, "api/openapi.yaml: redirects (302)"),
         ("api/openapi.yaml", 401, "api/openapi.yaml: access was refused"),
         ("api/openapi.yaml", "openapi: 3.1.0", "api/openapi.yaml: has no operations"),

@@ -8,7 +8,6 @@ from registry.errors import Invalid, NotAllowed
 from registry.models import Event, Integration, Person, Tag
 from registry.services.audit import events
 from registry.services.authoring import integrations, labels, lifecycle
-from tests.wording import wording
 
 
 @pytest.fixture
@@ -30,7 +29,7 @@ def tags(integration: Integration) -> list[str]:
 def test_a_tag_is_made_by_its_first_use_and_put_on_all_but_the_retired(three: list[Integration], ann: Person) -> None:
     outcome = labels.tag(keys(three), ["PCI", "peak-season "], by=ann)
     assert (outcome.changed, outcome.unchanged) == (2, 0)
-    assert [(each.slug, why) for each, why in outcome.refused] == [("feed-2", wording("is-retired-nothing-of-it"))]
+    assert [(each.slug, why) for each, why in outcome.refused] == [("feed-2", "is retired and can't be changed")]
     assert [tags(each) for each in three] == [["pci", "peak-season"], ["pci", "peak-season"], []]
 
 
@@ -62,7 +61,7 @@ def test_nothing_bears_more_tags_than_people_can_read(three: list[Integration], 
     labels.tag(keys(three[:1]), [f"t{n}" for n in range(20)], by=ann)
     outcome = labels.tag(keys(three[:2]), ["one-more"], by=ann)
     assert outcome.changed == 1
-    assert [why for _, why in outcome.refused] == [wording("would-have-tags-is-the-maximum", 21, 20)]
+    assert [why for _, why in outcome.refused] == ["would have 21 tags; 20 is the maximum"]
     assert "one-more" not in tags(three[0])
 
 

@@ -1,5 +1,6 @@
 """Restoring an older version into a draft: only by users who may edit it, and without losing other changes."""
 
+import re
 from collections.abc import Callable
 from typing import Any
 
@@ -12,7 +13,6 @@ from registry.services.authoring import lifecycle, revisions
 from registry.services.review import reviews, submitting
 from tests import landscape
 from tests.states import shared_fixture
-from tests.wording import wording
 
 Signs = Callable[..., None]
 RENAMED = {"overview": {"purpose": "Something else."}, "sla": {"rto": "PT4H"}}
@@ -75,7 +75,7 @@ def test_a_draft_that_says_so_already_stays_without_an_event(second: Integration
 
 
 def test_what_is_in_force_is_not_restored_into_a_copy_of_itself(second: Integration, ann: Person) -> None:
-    with pytest.raises(Conflict, match=wording.pattern("which-is-in-force-is-identical", "1.1")):
+    with pytest.raises(Conflict, match=re.escape("1.1, which is in force, is identical")):
         revisions.restore(second, version(second, "in-force"), by=ann)
     assert Revision.objects.filter(integration=second).count() == 2
 

@@ -20,7 +20,6 @@ from registry.record.findings import Problem
 from registry.services.authoring import integrations, lifecycle, revisions
 from registry.services.review import reviews, submitting
 from tests import landscape
-from tests.wording import wording
 
 YEARS_LONG = {"authentication": {"type": "api_key", "header": "X-API-Key", "rotation_period": "P730D"}}
 WARNED = landscape.document(contracts=[landscape.DOCUMENT["contracts"][0] | YEARS_LONG])
@@ -237,7 +236,7 @@ def test_an_approved_text_is_never_saved(approved: Integration, ann: Person) -> 
     assert approved.in_force is not None
     with pytest.raises(Conflict) as refusal:
         revisions.save(approved.in_force, {}, by=ann, if_match=approved.in_force.etag)
-    assert refusal.value.fix == wording("start-a-new-draft-2")
+    assert refusal.value.fix == "Start a new draft."
 
 
 def test_a_problem_is_the_record_s_own() -> None:

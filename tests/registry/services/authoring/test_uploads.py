@@ -14,7 +14,6 @@ from django.utils import timezone
 from registry.errors import Invalid, NotAllowed
 from registry.models import Event, Person, Revision, Upload
 from registry.services.authoring import integrations, revisions, uploads
-from tests.wording import wording
 
 TEXT = b"openapi: 3.1.0\r\ninfo: {title: Shop}\r\npaths: {/a: {get: {responses: {}}}}\r\n"
 
@@ -48,9 +47,9 @@ def test_the_oldest_of_a_persons_files_make_room(ann: Person) -> None:
 
 
 def test_what_cannot_be_read_is_not_kept(ann: Person) -> None:
-    with pytest.raises(Invalid, match=wording.pattern("line-column-is-not-a-supported", 1, 1)):
+    with pytest.raises(Invalid, match="line 1, column 1: is not a supported format"):
         uploads.keep(b"Dear all,", filename="a.txt", by=ann)
-    with pytest.raises(Invalid, match=wording.pattern("is-a-gzip-archive")):
+    with pytest.raises(Invalid, match="is a gzip archive"):
         uploads.keep(b"\x1f\x8b\x08\x00\xff", filename="a.yaml", by=ann)
     assert not Upload.objects.exists()
 

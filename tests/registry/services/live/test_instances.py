@@ -12,7 +12,6 @@ from registry.services.catalogue import entries as catalogs
 from registry.services.live import instances
 from registry.services.live.instances import Breaker, Counters, Refused, Reported
 from tests.landscape import Catalog
-from tests.wording import wording
 
 NOW = datetime(2026, 11, 24, 12, 0, 10, tzinfo=UTC)
 SLUG = "orders-to-payments"
@@ -112,7 +111,7 @@ def test_what_cannot_be_kept_is_named(report: Any, given: dict[str, Any], path: 
 
 def test_a_system_that_is_no_party_reports_nothing(report: Any, catalog: Catalog, ada: Any) -> None:
     stranger = catalogs.save_system(slug="newsletter", name="Newsletter", by=ada)
-    with pytest.raises(Invalid, match=wording.pattern("is-none-that-this-system-is")):
+    with pytest.raises(Invalid, match="is not served to this system here"):
         report(system=stranger)
     report(system=catalog.systems["payment-service"])
 
@@ -121,7 +120,7 @@ def test_a_process_that_takes_ever_new_names_is_told_so(report: Any, monkeypatch
     monkeypatch.setattr(instances, "MAX_INSTANCES", 2)
     report("one")
     report("two")
-    with pytest.raises(Invalid, match=wording.pattern("exceeds-the-limit-of-instances", 2)):
+    with pytest.raises(Invalid, match="exceeds the limit of 2 instances"):
         report("three")
     report("one")
 

@@ -15,7 +15,6 @@ from registry.services.authoring import revisions
 from registry.services.live import overrides, releases
 from registry.services.review import submitting
 from tests import landscape
-from tests.wording import wording
 
 PATCH: dict[str, Any] = {
     "contracts": {"payments-api": {"retry": {"max_retries": 0}, "circuit_breaker": {"forced": "open"}}}
@@ -136,7 +135,7 @@ def test_what_cannot_be_is_refused_and_nothing_is_released(
 def test_whoever_saw_another_release_overrides_nothing(
     approved: Integration, production: Environment, oncall: Person
 ) -> None:
-    with pytest.raises(Conflict, match=wording.pattern("serves-release-now-you-saw", 1, 7)):
+    with pytest.raises(Conflict, match="serves release 1 now; you saw 7"):
         overrides.begin(approved, production, patch=PATCH, reason="x", by=oncall, seen=7)
 
 
@@ -176,7 +175,7 @@ def test_where_it_does_not_fit_the_new_revision_it_ends(
     approve_next(approved, ann, sign, None, expected_requests_per_minute=550)
     override.refresh_from_db()
     assert not override.is_running
-    assert wording("it-does-not-fit", "1.1") in override.end_note
+    assert "It does not fit 1.1" in override.end_note
     body = served(approved, production)
     assert "override" not in body
     assert body["contracts"]["payments-api"]["rate_limit"]["requests_per_minute"] == 600

@@ -16,7 +16,6 @@ from registry.services.authoring import lifecycle, revisions
 from registry.services.live import releases
 from registry.services.review import submitting
 from tests import landscape
-from tests.wording import wording
 
 
 def body_of(release: Release) -> bytes:
@@ -107,8 +106,8 @@ def test_after_a_restore_all_that_is_in_force_is_released_again_in_a_higher_epoc
 def test_the_command_after_a_restore_names_who_releases(approved: Integration, zoe: Person, ann: Person) -> None:
     told = StringIO()
     call_command("raise_epoch", by="zoe", stdout=told)
-    assert told.getvalue().startswith(wording("releases-made-again", 3))
-    for nobody, said in (("ann", "Only approvers"), ("unknown", wording("nobody-active-is-called"))):
+    assert told.getvalue().startswith("3 releases made again")
+    for nobody, said in (("ann", "Only approvers"), ("unknown", "No active user is called unknown")):
         with pytest.raises(CommandError, match=said):
             call_command("raise_epoch", by=nobody)
 

@@ -14,7 +14,6 @@ from registry.services.authoring import lifecycle
 from registry.services.catalogue import entries as catalogs
 from registry.services.live import releases, schedules
 from tests.registry.services.live.test_overrides import approve_next
-from tests.wording import wording
 
 SOON = timedelta(hours=2)
 
@@ -64,7 +63,7 @@ def test_promoting_serves_what_the_environment_before_serves(
     assert Event.objects.get(kind="release.promoted").details["reason"] == "A quiet week in staging"
     with pytest.raises(Conflict, match=r"serves 1\.1 already"):
         releases.promote(approved, place["production"], by=zoe)
-    with pytest.raises(Conflict, match=wording.pattern("is-not-served-by-promoting")):
+    with pytest.raises(Conflict, match="does not use promotion"):
         releases.promote(approved, place["staging"], by=zoe)
 
 
@@ -74,9 +73,9 @@ def test_what_was_never_served_before_it_is_not_published_past_the_policy(
     later = catalogs.save_environment(slug="later", name="Later", promoted_from=place["production"], by=ada)
     approve_next(approved, ann, sign, lambda policy: policy["timeouts"].update(total_ms=9_000))
     newest = Revision.objects.get(minor=1, major=1)
-    with pytest.raises(Conflict, match=wording.pattern("serves-only-what-was-served-in")):
+    with pytest.raises(Conflict, match="serves only what was served in Production"):
         releases.publish(newest, later, by=zoe)
-    with pytest.raises(Conflict, match=wording.pattern("serves-only-what-was-served-in")):
+    with pytest.raises(Conflict, match="serves only what was served in Production"):
         schedules.schedule(newest, later, due_at=timezone.now() + SOON, by=zoe)
 
 
@@ -95,7 +94,7 @@ def test_rolling_back_is_a_new_release_with_a_reason(
     first = Release.objects.get(environment=place["staging"], number=1)
     with pytest.raises(Invalid, match="reason"):
         releases.roll_back(first, by=zoe, reason="")
-    with pytest.raises(Conflict, match=wording.pattern("serves-release-now-you-saw", 2, 1)):
+    with pytest.raises(Conflict, match="serves release 2 now; you saw 1"):
         releases.roll_back(first, by=zoe, reason="Too fast", seen=1)
     release = releases.roll_back(first, by=zoe, reason="Too fast", seen=2)
     assert (release.number, release.revision.version, release.kind, release.reason) == (
@@ -159,11 +158,11 @@ def test_it_never_goes_back_behind_what_was_released_meanwhile(
     promoted = schedules.schedule(second, place["production"], due_at=due_at, by=zoe)
     approve_next(approved, ann, sign, lambda policy: policy["timeouts"].update(total_ms=8_000))
     at_once.refresh_from_db()
-    assert (at_once.state, at_once.outcome_note) == ("cancelled", wording("was-approved-in-the-meantime", "1.2"))
+    assert (at_once.state, at_once.outcome_note) == ("cancelled", "1.2 was approved in the meantime.")
     releases.promote(approved, place["production"], by=zoe)
     assert schedules.release_due(at=due_at) == 0
     promoted.refresh_from_db()
-    assert (promoted.state, promoted.outcome_note) == ("refused", wording("is-served-there-since-which-is", "1.2"))
+    assert (promoted.state, promoted.outcome_note) == ("refused", "1.2 is served there since, which is newer.")
     assert served(place["production"]) == "1.2"
 
 

@@ -21,7 +21,6 @@ from registry.services.audit import announcements, chat_messages
 from registry.services.notifications import deliveries, webhooks
 from registry.services.review import reviews
 from tests import states
-from tests.wording import wording
 
 
 class Receiver:
@@ -184,7 +183,9 @@ def test_an_address_inside_is_never_connected_to(
 ) -> None:
     settings.WEBHOOK_NETWORKS = []
     assert deliveries.deliver() == 0
-    assert DeliveryAttempt.objects.get().error == wording("not-connected-is-at-which-is", "127.0.0.1", "127.0.0.1")
+    assert (
+        DeliveryAttempt.objects.get().error == "Not connected: 127.0.0.1 is at 127.0.0.1, which is not a public address"
+    )
     assert receiver.got == []
 
 

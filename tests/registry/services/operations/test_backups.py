@@ -10,9 +10,9 @@ from django.core.management import CommandError, call_command
 from psycopg import sql
 
 from registry.models import Release
-from server import template_database
 from server.embedded import postgres_bin
 from server.places import PROJECT
+from tests.support import template_database
 
 
 @pytest.fixture

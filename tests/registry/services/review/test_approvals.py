@@ -26,7 +26,6 @@ from registry.services.accounts import delegations
 from registry.services.authoring import revisions
 from registry.services.review import approvals, reviews, submitting
 from tests import landscape
-from tests.wording import wording
 
 Sign = Callable[..., None]
 LIGHT = {"author": 1, "platform": 1, "approver": 1}
@@ -99,7 +98,7 @@ def test_a_light_rule_approves_with_fewer_and_a_changed_rule_does_not_touch_open
     light = rule(ada)
     review = submitted(draft, ann)
     approvals.save_rule(rule=light, name="Light", weight=10, minimums=LIGHT | {"approver": 2}, by=ada)
-    with pytest.raises(NotAllowed, match=wording.pattern("asks-for-no-signature-of-a")):
+    with pytest.raises(NotAllowed, match="doesn't need a signature as consumer team lead"):
         signs(review, "consumer_lead", cora)
     signs(review, "author", ann)
     signs(review, "platform", ivy)
@@ -119,7 +118,7 @@ def test_two_approvers_are_two_people(
     signs(review, "approver", zoe)
     assert list(Review.objects.waiting_for(zoe)) == []
     assert roles_waiting_for(mallory) == ["approver"]
-    with pytest.raises(NotAllowed, match=wording.pattern("nobody-signs-for-two-roles")):
+    with pytest.raises(NotAllowed, match="No one can sign for two roles"):
         signs(review, "approver", zoe)
     signs(review, "approver", mallory)
     assert Integration.objects.get().in_force is not None
@@ -154,7 +153,7 @@ def test_a_delegate_signs_in_the_holders_name_and_both_are_printed(
     assert roles_waiting_for(mia) == ["consumer_lead"]
     signed = signs(review, "consumer_lead", mia)
     assert (signed.person, signed.authority, signed.printed_name) == (mia, cora, "Mia Marsh")
-    assert signed.on_behalf_of.startswith(wording("cora-cole-cora-who-is-away"))
+    assert signed.on_behalf_of.startswith("Cora Cole (cora), who is away until ")
     assert signed.statement["on_behalf_of"] == signed.on_behalf_of
     assert signing.verify(signed.signed_bytes, key_id=signed.key_id, signature=signed.signature)
     assert list(Review.objects.waiting_for(cora)) == []
@@ -170,9 +169,9 @@ def test_a_delegation_gives_no_second_role(
     away(cora, mia)
     away(paul, mia)
     signs(review, "consumer_lead", mia)
-    with pytest.raises(NotAllowed, match=wording.pattern("nobody-signs-for-two-roles")):
+    with pytest.raises(NotAllowed, match="No one can sign for two roles"):
         signs(review, "provider_lead", mia)
-    with pytest.raises(NotAllowed, match=wording.pattern("mia-marsh-signed-as")):
+    with pytest.raises(NotAllowed, match="Mia Marsh signed as consumer team lead on your behalf"):
         signs(review, "provider_lead", cora)
     assert list(Review.objects.waiting_for(mia)) == []
     signs(review, "provider_lead", paul)

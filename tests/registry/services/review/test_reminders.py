@@ -13,7 +13,6 @@ from registry.services.catalogue import entries as catalogs
 from registry.services.notifications import notices
 from registry.services.review import reminders, reviews
 from tests import landscape
-from tests.wording import wording
 
 
 @pytest.fixture(autouse=True)
@@ -33,7 +32,7 @@ def test_those_asked_hear_of_a_new_review_on_the_page_and_by_mail(review: Review
     assert told("review.opened") == ["cora", "ivy", "paul"]  # zoe was added later
     notice = Notice.objects.filter(person__username="cora").get()
     assert (notice.title, notice.url) == (
-        wording("to-sign-orders-to-payments", "0.1"),
+        "To sign: Orders to payments 0.1",
         "/integrations/orders-to-payments/review/",
     )
     mail = OutboxMessage.objects.filter(kind="mail").values_list("payload__to", flat=True)
@@ -60,7 +59,7 @@ def test_those_who_have_not_signed_are_reminded_every_three_days_once(
     assert after(6, review) == 1
     assert told("review.reminded") == sorted(["ann", "ivy", "paul", "zoe"] * 2)
     event = Event.objects.filter(kind="review.reminded").earliest("id")
-    assert (event.actor, event.details["missing"]) == (None, wording("author-provider-team-lead"))
+    assert (event.actor, event.details["missing"]) == (None, "author, provider team lead, platform/infra, approver")
 
 
 def test_past_the_due_date_the_teams_other_members_hear_of_it(

@@ -25,7 +25,6 @@ from registry.services.accounts import attempts, passwords
 from registry.services.authoring import lifecycle, revisions
 from registry.services.review import reviews, submitting, threads
 from tests import landscape
-from tests.wording import wording
 
 Sign = Callable[..., None]
 
@@ -145,14 +144,14 @@ def test_a_member_who_does_not_lead_signs_nothing_for_the_team(
     review: Review, catalog: landscape.Catalog, mallory: Person
 ) -> None:
     Membership.objects.create(team=catalog.teams["checkout"], person=mallory)
-    with pytest.raises(NotAllowed, match=wording.pattern("only-a-lead-of-the-consumers")):
+    with pytest.raises(NotAllowed, match="Only a lead of the consumer's team signs this"):
         reviews.sign(review, role="consumer_lead", by=mallory, password="mallory", seen_hash=review.content_hash)
 
 
 def test_nobody_signs_for_two_roles(review: Review, catalog: landscape.Catalog, cora: Person) -> None:
     Membership.objects.create(team=catalog.teams["payments"], person=cora, is_lead=True)
     reviews.sign(review, role="consumer_lead", by=cora, password="cora", seen_hash=review.content_hash)
-    with pytest.raises(NotAllowed, match=wording.pattern("nobody-signs-for-two-roles")):
+    with pytest.raises(NotAllowed, match="No one can sign for two roles"):
         reviews.sign(review, role="provider_lead", by=cora, password="cora", seen_hash=review.content_hash)
 
 
@@ -165,7 +164,7 @@ def test_whoever_wrote_since_the_last_approval_does_not_approve(
     draft = revisions.save_section(draft, "sla", {"rto": "PT4H"}, by=zoe, if_match=draft.etag)
     draft = revisions.save_section(draft, "sla", {"rto": "PT2H"}, by=ann, if_match=draft.etag)
     review = submitting.submit(draft, by=ann, if_match=draft.etag, change_note="x")
-    with pytest.raises(NotAllowed, match=wording.pattern("you-wrote-in-this-record-since")):
+    with pytest.raises(NotAllowed, match="You edited this record since it was last approved"):
         reviews.sign(review, role="approver", by=zoe, password="zoe", seen_hash=review.content_hash)
     assert list(Review.objects.waiting_for(zoe)) == []
     assert list(Review.objects.waiting_for(ada)) == [review]
@@ -201,7 +200,7 @@ def test_whoever_wrote_in_any_round_by_any_way_does_not_approve_a_later_one(
             draft = Revision.objects.select_related("integration").get(pk=review.revision_id)
             draft = revisions.save_section(draft, "sla", {"rto": "PT1H"}, by=ann, if_match=draft.etag)
         review = submitting.submit(draft, by=ann, if_match=draft.etag, change_note="x")
-    with pytest.raises(NotAllowed, match=wording.pattern("you-wrote-in-this-record-since")):
+    with pytest.raises(NotAllowed, match="You edited this record since it was last approved"):
         reviews.sign(review, role="approver", by=zoe, password="zoe", seen_hash=review.content_hash)
 
 
@@ -210,7 +209,7 @@ def test_whoever_takes_a_proposed_value_wrote_it(review: Review, cora: Person, z
     thread = threads.open_thread(review.revision, path="sla.rto", text="", proposal="PT2H", by=cora)
     threads.take(thread.comments.get(), by=zoe)
     after = Review.objects.open().get(revision=review.revision)
-    with pytest.raises(NotAllowed, match=wording.pattern("you-submitted-this-review")):
+    with pytest.raises(NotAllowed, match="You submitted this review"):
         reviews.sign(after, role="approver", by=zoe, password="zoe", seen_hash=after.content_hash)
     assert permissions.contributions_since_approval(review.integration).filter(person=zoe).exists()
 
@@ -231,16 +230,16 @@ def test_whoever_wrote_before_the_last_approval_may_approve_again(
 
 def test_signing_asks_for_the_password_and_forgets_nothing(review: Review, cora: Person) -> None:
     for _ in range(passwords.MAX_TRIES):
-        with pytest.raises(NotAllowed, match=wording.pattern("that-password-is-not-yours-2")):
+        with pytest.raises(NotAllowed, match="Wrong password"):
             reviews.sign(review, role="consumer_lead", by=cora, password="wrong", seen_hash=review.content_hash)
-    with pytest.raises(NotAllowed, match=wording.pattern("too-many-wrong-passwords")):
+    with pytest.raises(NotAllowed, match="Too many wrong passwords"):
         reviews.sign(review, role="consumer_lead", by=cora, password="cora", seen_hash=review.content_hash)
     assert not SignOff.objects.exists()
 
 
 def test_signing_works_while_the_cache_is_away(review: Review, cora: Person, settings: Any) -> None:
     settings.CACHES = {"default": settings.CACHES["default"] | {"LOCATION": "unix:///nowhere.sock"}}
-    with pytest.raises(NotAllowed, match=wording.pattern("that-password-is-not-yours-2")):
+    with pytest.raises(NotAllowed, match="Wrong password"):
         reviews.sign(review, role="consumer_lead", by=cora, password="wrong", seen_hash=review.content_hash)
     assert reviews.sign(review, role="consumer_lead", by=cora, password="cora", seen_hash=review.content_hash).pk
 
@@ -258,10 +257,10 @@ def test_a_signature_is_bound_to_the_text_that_was_seen(review: Review, ann: Per
     second = submitting.submit(draft, by=ann, if_match=draft.etag, change_note="Better")
     with pytest.raises(Stale) as refusal:
         reviews.sign(second, role="consumer_lead", by=cora, password="cora", seen_hash=review.content_hash)
-    assert refusal.value.message == wording("changed-since-the-page-you", "0.1")
-    with pytest.raises(Stale, match=wording.pattern("does-not-show-the-text")):
+    assert refusal.value.message == "Changed since the page you used (version 0.1): sla."
+    with pytest.raises(Stale, match="does not show the version under review"):
         reviews.sign(second, role="consumer_lead", by=cora, password="cora", seen_hash="made up")
-    with pytest.raises(Conflict, match=wording.pattern("withdrawn-by-ann-archer")):
+    with pytest.raises(Conflict, match="withdrawn by Ann Archer"):
         reviews.sign(review, role="consumer_lead", by=cora, password="cora", seen_hash=review.content_hash)
     assert not SignOff.objects.exists()
 
@@ -273,7 +272,7 @@ def test_a_role_that_does_not_exist_is_refused(review: Review, ann: Person) -> N
 
 def test_a_role_is_signed_once(review: Review, sign: Sign) -> None:
     sign(review, "author")
-    with pytest.raises(Conflict, match=wording.pattern("ann-archer-signed-as-author")):
+    with pytest.raises(Conflict, match="Ann Archer signed as author already"):
         sign(review, "author")
 
 

@@ -9,7 +9,6 @@ from django.core.cache import cache
 from registry.errors import Conflict, Invalid, NotAllowed
 from registry.models import Comment, Event, Integration, OutboxMessage, Person, Review, Revision, SignOff, Thread
 from registry.services.review import reviews, threads
-from tests.wording import wording
 
 RETRIES = "contracts[payments-api].policy.retry.max_retries"
 
@@ -29,7 +28,7 @@ def test_the_last_signature_waits_for_open_threads(
 ) -> None:
     thread = opened(review, cora)
     sign(review, "author", "consumer_lead", "provider_lead", "platform")
-    with pytest.raises(Conflict, match=wording.pattern("thread-is-still-unresolved", 1)):
+    with pytest.raises(Conflict, match="1 thread is still unresolved"):
         sign(review, "approver")
     assert SignOff.objects.filter(role="approver").count() == 0
     threads.resolve(thread, by=cora)
@@ -106,9 +105,9 @@ def test_a_proposal_may_clear_a_field_and_may_be_declined(review: Review, ann: P
 @pytest.mark.parametrize(
     ("path", "proposal", "problem"),
     [
-        (RETRIES, "three", wording("is-not-a-whole-number")),
-        (RETRIES, 99, wording("is-more-than", 10)),
-        (RETRIES, 2, wording("is-what-the-field-says-already")),
+        (RETRIES, "three", "is not a whole number"),
+        (RETRIES, 99, "is more than 10"),
+        (RETRIES, 2, "is the current value"),
         ("", 2, "needs a field"),
     ],
 )
@@ -127,7 +126,7 @@ def test_a_place_that_is_not_there_is_refused(review: Review, cora: Person, path
 
 
 def test_who_has_no_say(review: Review, cora: Person, mallory: Person, approved: Integration) -> None:
-    with pytest.raises(Conflict, match=wording.pattern("approved-and-never-changes")):
+    with pytest.raises(Conflict, match="is approved and can't be changed"):
         opened(review, cora)
     with pytest.raises(NotAllowed):
         opened(review, mallory)

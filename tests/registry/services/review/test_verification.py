@@ -24,7 +24,6 @@ from registry.models import Integration, Person, Release, Review, SignOff
 from registry.services.accounts import delegations
 from registry.services.authoring import exports
 from registry.services.review import evidence, reviews, verification
-from tests.wording import wording
 
 Break = Callable[[str], None]
 
@@ -95,24 +94,24 @@ TAMPERING = {
 def test_what_was_changed_behind_our_back_is_found(signed: Review, without_triggers: Break, statement: str) -> None:
     without_triggers(statement)
     assert not verification.verify(signed.content_hash).is_genuine
-    with pytest.raises(CommandError, match=wording.pattern("not-as-they-were-signed")):
+    with pytest.raises(CommandError, match="version differs from what was signed"):
         said("--all")
 
 
 def test_a_signature_taken_away_is_missed(signed: Review, without_triggers: Break) -> None:
     without_triggers("DELETE FROM registry_signoff WHERE role = 'approver'")
     [review] = verification.verify(signed.content_hash).reviews
-    assert [each.text for each in review.checks if not each.holds] == [wording("every-signature-that-was")]
+    assert [each.text for each in review.checks if not each.holds] == ["All required signatures are present."]
 
 
 def test_the_command_says_who_signed_with_what_meaning(signed: Review) -> None:
     told = said(signed.content_hash)
-    assert wording("orders-to-payments-round", "1.0", 1) in told
+    assert "orders-to-payments 1.0, round 1: Approved" in told
     assert "Approver: Zoe Zimmer" in told
-    assert wording("its-settings-may-be-served-to") in told
+    assert "its settings may be served to running services" in told
     assert "Release 1 in production, in force" in told
-    assert told.endswith(wording("unchanged-since-it-was-signed"))
-    assert said("--all") == wording("versions-all-unchanged-since", 1)
+    assert told.endswith("Unchanged since it was signed.\n")
+    assert said("--all") == "1 version, all unchanged since they were signed.\n"
 
 
 @pytest.mark.parametrize(("asked", "problem"), [("xyz", "64 hex digits"), ("0" * 64, "Nothing found for")])
@@ -143,7 +142,7 @@ def test_a_bundle_is_checked_with_python_and_the_public_key_alone(signed: Review
     [key] = signing.public_keys().values()
     code, told = checked(folder, "--key", key)
     assert (code, told.count("  ok "), "WRONG" in told) == (0, 24, False)
-    assert told.endswith(wording("unchanged-since-it-was-signed"))
+    assert told.endswith("Unchanged since it was signed.\n")
     assert sorted(str(each.relative_to(folder)) for each in folder.rglob("*.*")) >= ["README.md", "check.py"]
     assert (folder / "document" / "orders-to-payments.md").read_text().startswith("#")
     assert evidence.bundle(signed) == evidence.bundle(signed)

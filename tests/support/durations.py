@@ -1,4 +1,4 @@
-"""Durations of test functions, in `tests/durations.json`. `make test ARGS=--record-durations` updates the file.
+"""Durations of test functions, in `tests/support/durations.json`. `make test ARGS=--record-durations` updates the file.
 
 The slowest files start first, so that no worker is still busy with one at the end. Slow tests are marked `long`, and
 `--quick` skips them.

@@ -1,4 +1,4 @@
-"""`make test`: describes the test run, and runs the tests on all cores. Adds the options `--quick` and `--reword`."""
+"""`make test`: describes the test run, and runs the tests on all cores. Adds the option `--quick`."""
 
 import os
 import shutil
@@ -12,8 +12,6 @@ from server.places import PROJECT
 BROWSERS = ("chromium-headless-shell", "chromium", "chromium-browser", "google-chrome")
 QUICK = "not browser and not brokers and not faults and not long"
 """The marks of the tests that `--quick` skips."""
-WORDING = PROJECT / "tests" / "wording.json"
-MAX_ROUNDS = 20
 
 
 def main() -> int:
@@ -26,9 +24,6 @@ def main() -> int:
         print("  Quick: without a browser, brokers, stopped processes, and whatever else takes long", flush=True)
     else:
         print(f"  Browser: {browser() or 'none found; its tests say so and are skipped'}", flush=True)
-    if "--reword" in given:
-        given.remove("--reword")
-        return reword(given)
     return run(given)
 
 
@@ -49,18 +44,6 @@ def compiling(environment: dict[str, str]) -> Iterator[None]:
     collect = [sys.executable, "-m", "pytest", "--collect-only", "-qq", "-n0", "-p", "no:cacheprovider"]
     with subprocess.Popen(collect, cwd=PROJECT, env=environment, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL):
         yield
-
-
-def reword(given: list[str]) -> int:
-    """Update the expected texts of failing tests to those of the interface, and repeat until nothing changes."""
-    status = 0
-    for number in range(MAX_ROUNDS):
-        before = WORDING.read_bytes()
-        status = run(["-p", "tests.rewording", *(["--last-failed"] if number else []), *given])
-        if not status or WORDING.read_bytes() == before:
-            break
-    print(f"  See what changed: git diff {WORDING.relative_to(PROJECT)}", flush=True)
-    return status
 
 
 def browser() -> str | None:

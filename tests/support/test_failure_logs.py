@@ -1,6 +1,6 @@
 """The report of a failed test shows what its processes have logged."""
 
-from tests.failure_logs import MAX_LINES, excerpt, logs_in
+from tests.support.failure_logs import MAX_LINES, excerpt, logs_in
 
 
 def test_an_early_error_is_shown_with_the_end_of_a_long_log(tmp_path):

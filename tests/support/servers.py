@@ -12,8 +12,8 @@ from pathlib import Path
 import pytest
 from hypothesis import HealthCheck, settings
 
-from server import template_database
 from server.embedded import FORGETFUL, Postgres, Valkey
+from tests.support import template_database
 
 PLAIN_IMPORT = builtins.__import__
 PREFIX = "registry-tests-"

@@ -1,0 +1,1 @@
+"""Tools that run the tests: the command, its plugins, and the migrated database."""
