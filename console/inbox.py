@@ -77,12 +77,12 @@ def inbox(request: HttpRequest) -> HttpResponse:
     waiting = {
         "to_sign": _to_sign(by),
         "to_second": _redrives_to_approve(by, held),
-        "to_answer": _first(Thread.objects.waiting_for(by), "path", *OF_REVISION) if present.threads else NOTHING,
+        "to_answer": _first(Thread.objects.waiting_for(by), "path", *OF_REVISION) if present.has_threads else NOTHING,
         "changed": _first(Visit.objects.changed(by), *OF_VISIT, *_name_of("review__ended_by"))
-        if present.visits
+        if present.has_visits
         else NOTHING,
     }
-    burning = undecided.longest(by, limit=MAX_BURNING) if present.dead_letters else []
+    burning = undecided.longest(by, limit=MAX_BURNING) if present.has_dead_letters else []
     tasks = [
         *_dead_letters(burning, held),
         *_signatures(waiting["to_sign"].rows),
@@ -102,7 +102,7 @@ def inbox(request: HttpRequest) -> HttpResponse:
         "running": queries.active_overrides(limit=MAX_RECENT),
         "burning": burning,
         "may_edit": "write_record" in held,
-        "is_empty": not present.integrations,
+        "is_empty": not present.has_integrations,
     }
     return render(request, "console/inbox.html", context)
 

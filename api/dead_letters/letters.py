@@ -21,7 +21,6 @@ from api.openapi_decorators import PLACE_PARAMETERS, described, query
 from api.permissions import Services
 from registry import permissions
 from registry.dead_letters import actions
-from registry.dead_letters.masking import ShownHeader
 from registry.dead_letters.redrives import jobs, returns
 from registry.dead_letters.redrives.jobs import Progress
 from registry.dead_letters.redrives.selector import AGES, Selector, read_facts
@@ -287,10 +286,6 @@ def source_shape(held: DeadLetterSource) -> shapes.DeadLetterSource:
         looked_at=held.looked_at,
         trouble=held.trouble,
     )
-
-
-def header_shape(header: ShownHeader) -> shapes.LetterHeader:
-    return shapes.LetterHeader(name=header.name, value=header.value, hidden=header.is_hidden)
 
 
 def letter_fields(letter: DeadLetter) -> dict[str, object]:

@@ -1,70 +1,85 @@
-"""The queries that every view of the inbox runs."""
+"""The queries that every view of the inbox runs. They return named tuples, which cost less than models."""
 
 from typing import Any
 
-from .people import Person
-from .sql import select
+from django.contrib.postgres.expressions import ArraySubquery
+from django.db.models import CharField, Exists, F, Func, IntegerField, OuterRef, Q, QuerySet, Subquery, Value
+from django.db.models.functions import Concat
 
-_PRESENT = """
-SELECT EXISTS (SELECT FROM registry_thread WHERE opened_by_id = %(person)s AND resolved_at IS NULL)
-    OR EXISTS (SELECT FROM registry_thread JOIN registry_contribution USING (revision_id)
-               WHERE person_id = %(person)s AND resolved_at IS NULL) AS threads,
-    EXISTS (SELECT FROM registry_visit JOIN registry_revision revision ON revision.id = revision_id
-            WHERE person_id = %(person)s AND revision.state IN ('draft', 'in_review')) AS visits,
-    (SELECT min(open_since) FROM registry_deadlettersource) IS NOT NULL AS dead_letters,
-    EXISTS (SELECT FROM registry_integration) AS integrations
-"""
-_DRAFTS = """
-SELECT name, slug, purpose, updated_at,
-    (SELECT major || '.' || minor FROM registry_revision WHERE id = current_id) AS version,
-    (SELECT state FROM registry_review WHERE revision_id = current_id ORDER BY round DESC LIMIT 1) AS last_review
-FROM registry_integration WHERE current_id = ANY(ARRAY(
-    SELECT id FROM registry_revision WHERE state = 'draft' AND created_by_id = %(person)s
-    UNION ALL SELECT id FROM registry_revision WHERE state = 'draft' AND id = ANY(ARRAY(
-        SELECT revision_id FROM registry_contribution WHERE person_id = %(person)s))))
-ORDER BY updated_at DESC, id DESC LIMIT %(limit)s
-"""
-_SUBMITTED = """
-SELECT name, slug, version, due_at,
-    (SELECT count(*) FROM registry_signoff WHERE review_id = review.id AND voided_at IS NULL) AS signed,
-    (SELECT sum(value::integer) FROM jsonb_each_text(requirement -> 'minimums')) AS wanted
-FROM registry_review review JOIN registry_integration integration ON integration.id = integration_id
-WHERE review.state = 'open' AND submitted_by_id = %(person)s ORDER BY submitted_at, review.id LIMIT %(limit)s
-"""
-_APPROVED = """
-SELECT name, slug, (SELECT major || '.' || minor FROM registry_revision WHERE id = revision_id) AS version
-FROM registry_review review JOIN registry_integration integration ON integration.id = integration_id
-WHERE review.state = 'approved' ORDER BY ended_at DESC, review.id DESC LIMIT %(limit)s
-"""
-_OVERRIDES = """
-SELECT override.id, name, slug, expires_at,
-    (SELECT name FROM registry_environment WHERE id = environment_id) AS environment
-FROM registry_override override JOIN registry_integration integration ON integration.id = integration_id
-WHERE ended_at IS NULL ORDER BY expires_at LIMIT %(limit)s
-"""
+from .integrations import Integration
+from .overrides import Override
+from .people import Person
+from .reviews import Review, SignOff
+from .revisions import Contribution, Revision
+from .sources import DeadLetterSource
+from .sql import Sql, condition
+from .threads import Thread, Visit
+
+_OF_INTEGRATION = {"name": F("integration__name"), "slug": F("integration__slug")}
+_REQUIRED_SIGNATURES = "SELECT sum(value::integer) FROM jsonb_each_text({} -> 'minimums')"
 
 
 def present(person: Person) -> Any:
-    """Return whether there are `threads` and `visits` of the user, and any `dead_letters` and `integrations`.
+    """Return whether the user has threads and visits, and whether there are any dead letters and integrations.
 
     This is much cheaper than building and planning queries that find nothing.
     """
-    return select(_PRESENT, person=person.pk)[0]
+    open_threads = Thread.objects.filter(resolved_at=None)
+    on_own_drafts = open_threads.filter(revision__in=Contribution.objects.filter(person=person).values("revision"))
+    visits = Visit.objects.filter(person=person, revision__state__in=(Revision.State.DRAFT, Revision.State.IN_REVIEW))
+    row = Person.objects.filter(pk=person.pk).annotate(
+        has_threads=Q(Exists(open_threads.filter(opened_by=person))) | Exists(on_own_drafts),
+        has_visits=Exists(visits),
+        has_dead_letters=Exists(DeadLetterSource.objects.filter(open_since__isnull=False)),
+        has_integrations=Exists(Integration.objects.all()),
+    )
+    return row.values_list("has_threads", "has_visits", "has_dead_letters", "has_integrations", named=True).get()
 
 
 def drafts(person: Person, *, limit: int) -> list[Any]:
     """Return the drafts that the user created or edited, the latest first."""
-    return select(_DRAFTS, person=person.pk, limit=limit)
+    all_drafts = Revision.objects.filter(state=Revision.State.DRAFT).order_by().values("pk")
+    edited = all_drafts.filter(_is_among("pk", Contribution.objects.filter(person=person).values("revision")))
+    own = all_drafts.filter(created_by=person).union(edited, all=True)
+    rounds = Review.objects.filter(revision=OuterRef("current")).order_by("-round")
+    integrations = Integration.objects.filter(_is_among("current", own)).order_by("-updated_at", "-id")
+    integrations = integrations.annotate(
+        version=_format_version("current"), last_review=Subquery(rounds.values("state")[:1])
+    )
+    return _load(integrations, limit, "name", "slug", "purpose", "updated_at", "version", "last_review")
 
 
 def submitted(person: Person, *, limit: int) -> list[Any]:
     """Return the open reviews that the user requested, the oldest first."""
-    return select(_SUBMITTED, person=person.pk, limit=limit)
+    signatures = SignOff.objects.filter(review=OuterRef("pk"), voided_at=None).order_by().values("pk")
+    reviews = Review.objects.open().filter(submitted_by=person).order_by("submitted_at", "id")
+    reviews = reviews.annotate(
+        **_OF_INTEGRATION,
+        signed=Func(ArraySubquery(signatures), function="cardinality", output_field=IntegerField()),
+        required=Sql(_REQUIRED_SIGNATURES, "requirement", output_field=IntegerField()),
+    )
+    return _load(reviews, limit, "name", "slug", "version", "due_at", "signed", "required")
 
 
 def recently_approved(*, limit: int) -> list[Any]:
-    return select(_APPROVED, limit=limit)
+    reviews = Review.objects.filter(state=Review.State.APPROVED).order_by("-ended_at", "-id")
+    reviews = reviews.annotate(**_OF_INTEGRATION, approved_version=_format_version("revision"))
+    return _load(reviews, limit, "name", "slug", "approved_version")
 
 
 def active_overrides(*, limit: int) -> list[Any]:
-    return select(_OVERRIDES, limit=limit)
+    overrides = Override.objects.filter(ended_at=None).order_by("expires_at").annotate(**_OF_INTEGRATION)
+    return _load(overrides, limit, "id", "name", "slug", "expires_at", "environment__name")
+
+
+def _is_among(field: str, ids: QuerySet[Any]) -> Q:
+    """Unlike `IN`, this makes PostgreSQL start with the few ids instead of reading a large table in order."""
+    return condition("{} = ANY({})", field, ArraySubquery(ids))
+
+
+def _format_version(revision: str) -> Concat:
+    return Concat(f"{revision}__major", Value("."), f"{revision}__minor", output_field=CharField())
+
+
+def _load(rows: QuerySet[Any], limit: int, *fields: str) -> list[Any]:
+    return list(rows.values_list(*fields, named=True)[:limit])

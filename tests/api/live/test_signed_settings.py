@@ -9,6 +9,7 @@ import pytest
 from django.db import connection
 from django.test.utils import CaptureQueriesContext
 from django.utils import timezone
+from model_bakery import baker
 
 from registry import signing
 from registry.models import Environment, Integration, Person, Release, Revision, Token
@@ -248,7 +249,7 @@ def test_use_is_noted_at_most_once_a_minute_and_after_the_answer(release: Releas
 def test_a_new_environment_serves_nothing_until_something_is_released_there(
     release: Release, ada: Person, zoe: Person, issue: Issue
 ) -> None:
-    place = Environment.objects.create(slug="canary", name="Canary", position=9)
+    place = baker.make(Environment, slug="canary")
     system = issue("order-service", "production")[0].system
     assert system is not None
     _, plain = tokens.issue_service(name="ci", system=system, environment=place, by=ada)

@@ -10,6 +10,7 @@ import pytest
 from django.apps import apps
 from django.core.management import call_command
 from django.test import Client
+from model_bakery import baker
 
 from registry.models import Environment, Integration, Person, SignOff
 from registry.services.accounts import people
@@ -234,7 +235,7 @@ def test_a_company_is_set_up_as_the_guide_says_and_everyone_sees_their_part(runn
         parties = [{"role": "consumer", "team": consumer}, {"role": "provider", "team": "payments"}]
         record = {"name": slug, "slug": slug, "document": {"parties": parties}}
         assert architect.post("/api/v1/integrations", record, "application/json").status_code == 201
-    broker = letters.broker(Environment.objects.create(slug="production", name="Production"))
+    broker = letters.broker(baker.make(Environment, slug="production"))
     letter = letters.letter(letters.source(Integration.objects.get(slug="ledger"), broker))
 
     def seen_by(client):

@@ -6,6 +6,7 @@ import subprocess
 
 from django.db import connection
 
+from tests.programs import find_program
 from tests.registry.exporters.samples import export
 
 RECORD = {"deduplication": {"strategy": "processed_events", "window": "P14D"}}

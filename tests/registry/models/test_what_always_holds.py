@@ -8,6 +8,7 @@ from typing import Any
 import pytest
 from django.db import IntegrityError, connection, transaction
 from django.utils import timezone
+from model_bakery import baker
 
 from registry.models import (
     ApprovalRule,
@@ -99,18 +100,18 @@ def a_sign_off(review: Review, person: Person, **fields: Any) -> Callable[[], Si
 
 @pytest.mark.parametrize("slug", ["", "Orders", "a b", "-a", "a-", "ä", "a/b", "a\nb"])
 def test_slugs_are_plain(slug: str, ann: Person) -> None:
-    refused("team_slug_is_plain", lambda: Team.objects.create(slug=slug, name="x"))
-    refused("system_slug_is_plain", lambda: System.objects.create(slug=slug, name="x"))
-    refused("environment_slug_is_plain", lambda: Environment.objects.create(slug=slug, name="x"))
+    refused("team_slug_is_plain", lambda: baker.make(Team, slug=slug))
+    refused("system_slug_is_plain", lambda: baker.make(System, slug=slug))
+    refused("environment_slug_is_plain", lambda: baker.make(Environment, slug=slug))
     refused("tag_slug_is_plain", lambda: Tag.objects.create(slug=slug))
     refused(
         "integration_slug_is_plain",
-        lambda: Integration.objects.create(slug=slug, name="x", created_by=ann, created_at=NOW, updated_at=NOW),
+        lambda: baker.make(Integration, slug=slug, created_by=ann),
     )
 
 
 def test_a_person_is_in_a_team_once(cora: Person) -> None:
-    team = Team.objects.create(slug="checkout", name="Checkout")
+    team = baker.make(Team, slug="checkout")
     Membership.objects.create(team=team, person=cora)
     refused("membership_once_per_team", lambda: Membership.objects.create(team=team, person=cora, is_lead=True))
 
@@ -153,7 +154,7 @@ def test_an_active_integration_has_a_revision_in_force(integration: Integration)
 
 
 def test_an_integration_points_at_its_own_revisions_only(integration: Integration, ann: Person) -> None:
-    other = Integration.objects.create(slug="other", name="Other", created_by=ann, created_at=NOW, updated_at=NOW)
+    other = baker.make(Integration, slug="other", created_by=ann)
     refused("integration_current_is_its_own", lambda: _update(other, current=integration.current))
     refused("integration_in_force_is_its_own", lambda: _update(other, in_force=integration.current))
 
@@ -255,7 +256,7 @@ def test_rounds_are_counted_once(review: Review, ann: Person) -> None:
 
 
 def test_a_review_is_of_a_revision_of_its_integration(review: Review, ann: Person) -> None:
-    other = Integration.objects.create(slug="other", name="Other", created_by=ann, created_at=NOW, updated_at=NOW)
+    other = baker.make(Integration, slug="other", created_by=ann)
     ended = {"state": "withdrawn", "ended_at": NOW, "ended_by": ann}
     refused("review_revision_is_of_integration", another_review(review, integration=other, **ended))
 
