@@ -6,12 +6,13 @@ from datetime import datetime
 from typing import Any
 
 from django.db.models import QuerySet
-from django.http import HttpRequest, HttpResponse
+from django.http import HttpResponse
 from django.shortcuts import render
 from django.urls import reverse
 from django.utils import timezone
 
 from console.people import signed_in
+from console.requests import PageRequest
 from console.review import discussion
 from console.templatetags.editing import plain
 from registry import permissions
@@ -69,7 +70,7 @@ class Task:
         return self.urgency <= LATE
 
 
-def inbox(request: HttpRequest) -> HttpResponse:
+def inbox(request: PageRequest) -> HttpResponse:
     by = signed_in(request)
     held = permissions.held(by)
     drafts = _cut(queries.drafts(by, limit=MAX_SHOWN + 1))

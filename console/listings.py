@@ -5,9 +5,10 @@ from dataclasses import dataclass, field
 from typing import Any
 from urllib.parse import urlencode
 
-from django.http import HttpRequest, QueryDict
+from django.http import QueryDict
 
 from console import navigation
+from console.requests import PageRequest
 from registry.models import ME, NOBODY, ListPreference, Person
 from registry.models.lists import view_tabs
 from registry.record import labels
@@ -114,7 +115,7 @@ class ListQuery:
         return asked | {"owner": by.username} if asked.get("owner") == ME else asked
 
 
-def elsewhere(request: HttpRequest, asked: ListQuery, by: Person) -> str | None:
+def elsewhere(request: PageRequest, asked: ListQuery, by: Person) -> str | None:
     """Return the query string with the user's default view and columns, or None if the address needs no change."""
     preferences = ListPreference.objects.filter(person=by.pk, page=asked.listing.page).order_by()
     columns, default_query = next(iter(preferences.values_list("columns", "default_view__query")), ([], None))

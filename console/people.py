@@ -1,11 +1,10 @@
 """The signed-in user."""
 
-from django.http import HttpRequest
-
+from console.requests import PageRequest
 from registry.models import Person
 
 
-def signed_in(request: HttpRequest) -> Person:
+def signed_in(request: PageRequest) -> Person:
     """Return the user of a request that requires signing in."""
     assert isinstance(request.user, Person)
     return request.user

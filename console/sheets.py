@@ -5,12 +5,13 @@ from collections.abc import Callable, Iterator
 from itertools import chain
 from typing import Any
 
-from django.http import Http404, HttpRequest, QueryDict, StreamingHttpResponse
+from django.http import Http404, QueryDict, StreamingHttpResponse
 from django.http.response import HttpResponseBase
 from django.utils import timezone
 
 from console.listings import INTEGRATIONS, ListQuery
 from console.people import signed_in
+from console.requests import PageRequest
 from registry import streaming
 from registry.exporters import sheet
 from registry.models import Integration
@@ -24,7 +25,7 @@ COLUMNS = (
 Row = dict[str, Any]
 
 
-def integrations(request: HttpRequest, format: str) -> HttpResponseBase:  # noqa: A002 - the address's own word
+def integrations(request: PageRequest, format: str) -> HttpResponseBase:  # noqa: A002 - the address's own word
     """Export integrations as CSV or JSON."""
     write = writer_of(request, format, "a list")
     # A form with selected rows sends the list's query string in a single field.
@@ -37,7 +38,7 @@ def integrations(request: HttpRequest, format: str) -> HttpResponseBase:  # noqa
     return write("integrations", map(_integration, streaming.each(rows)))
 
 
-def writer_of(request: HttpRequest, format: str, what: str) -> Callable[[str, Iterator[Row]], HttpResponseBase]:  # noqa: A002
+def writer_of(request: PageRequest, format: str, what: str) -> Callable[[str, Iterator[Row]], HttpResponseBase]:  # noqa: A002
     """Return a function that writes rows to a named file in this format. Raises Http404."""
     if format not in WRITERS:
         raise Http404(f"There is no {format!r} of {what}.")

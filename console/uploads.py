@@ -4,9 +4,9 @@ from typing import Any
 
 from django.core.files.uploadedfile import SimpleUploadedFile
 from django.core.files.uploadhandler import FileUploadHandler, SkipFile, StopUpload
-from django.http import HttpRequest
 from django.http.multipartparser import MultiPartParser
 
+from console.requests import PageRequest
 from registry.errors import Invalid
 from registry.importers import MAX_FILE_SIZE, archives
 from registry.record.findings import Problem
@@ -64,7 +64,7 @@ class _Receiver(FileUploadHandler):
         raise StopUpload
 
 
-def uploaded(request: HttpRequest) -> tuple[str, bytes] | None:
+def uploaded(request: PageRequest) -> tuple[str, bytes] | None:
     """Return the name and content of the uploaded file, or of a zip archive of several. Raises Invalid."""
     files = [(each.path, each.read()) for each in request.FILES.getlist("file") if isinstance(each, _File)]
     if _EXCEEDED in request.META:

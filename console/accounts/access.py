@@ -2,11 +2,12 @@
 
 from django.contrib import messages
 from django.db.models import QuerySet
-from django.http import HttpRequest, HttpResponse
+from django.http import HttpResponse
 from django.shortcuts import redirect, render
 from django.views.decorators.http import require_http_methods
 
 from console.people import signed_in
+from console.requests import PageRequest
 from registry import permissions
 from registry.errors import DomainError
 from registry.models import Person, granted
@@ -16,7 +17,7 @@ MAX_NAMED = 20
 
 
 @require_http_methods(["GET", "HEAD", "POST"])
-def access(request: HttpRequest) -> HttpResponse:
+def access(request: PageRequest) -> HttpResponse:
     by = signed_in(request)
     if request.method == "POST":
         permissions.require_access_editor(by)

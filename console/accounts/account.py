@@ -5,7 +5,7 @@ from datetime import timedelta
 
 from django.contrib import messages
 from django.db.models import Q, QuerySet
-from django.http import HttpRequest, HttpResponse
+from django.http import HttpResponse
 from django.shortcuts import get_object_or_404, redirect, render
 from django.utils import timezone
 from django.views.decorators.cache import never_cache
@@ -13,6 +13,7 @@ from django.views.decorators.http import require_POST
 
 from console.accounts.forms import OVERLAPS, AwayForm, PersonalTokenForm, ServiceTokenForm
 from console.people import signed_in
+from console.requests import PageRequest
 from registry import permissions
 from registry.errors import DomainError
 from registry.models import Delegation, Person, Token
@@ -21,18 +22,18 @@ from registry.services.accounts import tokens
 MAX_TOKENS = 200
 
 
-def account(request: HttpRequest) -> HttpResponse:
+def account(request: PageRequest) -> HttpResponse:
     return page(request, {})
 
 
-def page(request: HttpRequest, more: Mapping[str, object], *, status: int = 200) -> HttpResponse:
+def page(request: PageRequest, more: Mapping[str, object], *, status: int = 200) -> HttpResponse:
     """Render the account page with `more` in its context, such as a form with errors."""
     return render(request, "console/accounts/account.html", {**_context(signed_in(request)), **more}, status=status)
 
 
 @never_cache
 @require_POST
-def issue(request: HttpRequest) -> HttpResponse:
+def issue(request: PageRequest) -> HttpResponse:
     """Create a token and show it once, in this response only. It is never stored in a session or a message."""
     by = signed_in(request)
     is_service = request.POST.get("kind") == Token.Kind.SERVICE
@@ -59,7 +60,7 @@ def issue(request: HttpRequest) -> HttpResponse:
 
 @never_cache
 @require_POST
-def rotate(request: HttpRequest, key: int) -> HttpResponse:
+def rotate(request: PageRequest, key: int) -> HttpResponse:
     """Replace a token, and show the new one once."""
     by, hours = signed_in(request), request.POST.get("hours", "")
     old = get_object_or_404(_tokens(by), pk=key)
@@ -70,7 +71,7 @@ def rotate(request: HttpRequest, key: int) -> HttpResponse:
 
 
 @require_POST
-def revoke(request: HttpRequest, key: int) -> HttpResponse:
+def revoke(request: PageRequest, key: int) -> HttpResponse:
     by = signed_in(request)
     token = get_object_or_404(_tokens(by), pk=key)
     tokens.revoke(token, by=by)

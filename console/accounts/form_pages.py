@@ -6,11 +6,12 @@ from typing import Any
 
 from django import forms
 from django.conf import settings
-from django.http import HttpRequest, HttpResponse
+from django.http import HttpResponse
 from django.shortcuts import render
 from django.utils.cache import add_never_cache_headers
 
 from console.forms import put_problems
+from console.requests import PageRequest
 from registry.errors import DomainError
 from registry.services.accounts.attempts import TooManyAttempts
 
@@ -18,7 +19,7 @@ Given = dict[str, Any]
 
 
 def answer(
-    request: HttpRequest,
+    request: PageRequest,
     template: str,
     form_class: Callable[..., forms.Form],
     submit: Callable[[Given], HttpResponse],

@@ -4,18 +4,19 @@ from http import HTTPStatus
 
 from django.conf import settings
 from django.contrib import messages
-from django.http import HttpRequest, HttpResponse
+from django.http import HttpResponse
 from django.shortcuts import redirect, render
 
 from console.accounts import form_pages, session, single_sign_on
 from console.accounts.form_pages import Given
 from console.accounts.sign_in_forms import EmailForm, NewPasswordForm
+from console.requests import PageRequest
 from registry.errors import Conflict, NotAllowed
 from registry.models import SignIn
 from registry.services.accounts import links, passwords
 
 
-def forgot(request: HttpRequest) -> HttpResponse:
+def forgot(request: PageRequest) -> HttpResponse:
     def submit(given: Given) -> HttpResponse:
         if not settings.PUBLIC_URL:
             raise Conflict("This registry can't send links yet.", "Ask the operator to set PUBLIC_URL.")
@@ -26,7 +27,7 @@ def forgot(request: HttpRequest) -> HttpResponse:
     return form_pages.answer(request, "registration/forgot.html", EmailForm, submit)
 
 
-def reset(request: HttpRequest) -> HttpResponse:
+def reset(request: PageRequest) -> HttpResponse:
     token = request.GET.get("token", "")
     try:
         shown = {"person": links.RESET.owner(token)}
@@ -41,7 +42,7 @@ def reset(request: HttpRequest) -> HttpResponse:
     return form_pages.answer(request, "registration/new_password.html", NewPasswordForm, submit, lambda: shown)
 
 
-def invitation(request: HttpRequest) -> HttpResponse:
+def invitation(request: PageRequest) -> HttpResponse:
     token = request.GET.get("token", "")
     try:
         shown = {"person": links.INVITATION.owner(token)}
@@ -58,5 +59,5 @@ def invitation(request: HttpRequest) -> HttpResponse:
     return form_pages.answer(request, "registration/invitation.html", NewPasswordForm, submit, lambda: shown)
 
 
-def _expired(request: HttpRequest, refused: NotAllowed) -> HttpResponse:
+def _expired(request: PageRequest, refused: NotAllowed) -> HttpResponse:
     return render(request, "registration/expired.html", {"refusal": refused}, status=HTTPStatus.GONE)

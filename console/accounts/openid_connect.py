@@ -14,11 +14,11 @@ from allauth.socialaccount.providers.openid_connect.provider import OpenIDConnec
 from allauth.socialaccount.providers.openid_connect.views import OpenIDConnectOAuth2Adapter
 from django.conf import settings
 from django.core.exceptions import PermissionDenied
-from django.http import HttpRequest
 from django.urls import reverse
 from django.utils import timezone
 from redis.exceptions import RedisError
 
+from console.requests import PageRequest
 from registry.errors import NotAllowed
 from registry.services.accounts.single_sign_on import Identity
 
@@ -30,7 +30,7 @@ ONLY_FROM_ID_TOKEN = ("auth_time", "amr", "acr")
 class Provider(OpenIDConnectProvider):  # type: ignore[misc]
     """The provider that the OIDC_ settings describe."""
 
-    def __init__(self, request: HttpRequest) -> None:
+    def __init__(self, request: PageRequest) -> None:
         app = SocialApp(
             provider=self.id,
             provider_id="sso",
@@ -45,7 +45,7 @@ class Provider(OpenIDConnectProvider):  # type: ignore[misc]
         )
         super().__init__(request, app=app)
 
-    def get_oauth2_adapter(self, request: HttpRequest) -> "Adapter":
+    def get_oauth2_adapter(self, request: PageRequest) -> "Adapter":
         return Adapter(request, self.app.provider_id)
 
 
@@ -53,11 +53,11 @@ class Adapter(OpenIDConnectOAuth2Adapter):  # type: ignore[misc]
     def get_provider(self) -> Provider:
         return Provider(self.request)
 
-    def get_callback_url(self, request: HttpRequest, app: Any) -> str:
+    def get_callback_url(self, request: PageRequest, app: Any) -> str:
         return request.build_absolute_uri(reverse("sso-callback"))
 
 
-def authorization_url(request: HttpRequest, errand: dict[str, Any], *, fresh: bool) -> str:
+def authorization_url(request: PageRequest, errand: dict[str, Any], *, fresh: bool) -> str:
     """Return where the user authenticates. With `fresh`, an existing session at the provider doesn't count."""
     nonce = secrets.token_urlsafe()
     params = {"nonce": nonce} | ({"max_age": "0", "prompt": "login"} if fresh else {})
@@ -66,7 +66,7 @@ def authorization_url(request: HttpRequest, errand: dict[str, Any], *, fresh: bo
         return str(Provider(request).redirect(request, "login", data=data, auth_params=params)["Location"])
 
 
-def take_state(request: HttpRequest) -> dict[str, Any]:
+def take_state(request: PageRequest) -> dict[str, Any]:
     """Return what was stored when this browser left for the provider, with the errand as "data". Works once."""
     try:
         return dict(Provider(request).unstash_redirect_state(request, request.GET.get("state", "")))
@@ -74,7 +74,7 @@ def take_state(request: HttpRequest) -> dict[str, Any]:
         raise NotAllowed("This sign-in has expired or was started in another browser.", "Try again.") from None
 
 
-def redeem(request: HttpRequest, state: dict[str, Any]) -> tuple[Identity, str]:
+def redeem(request: PageRequest, state: dict[str, Any]) -> tuple[Identity, str]:
     """Exchange the provider's code for the user's identity and the ID token."""
     if "code" not in request.GET:
         log.warning("the identity provider refused a sign-in: %.100s", request.GET.get("error"))
@@ -93,7 +93,7 @@ def redeem(request: HttpRequest, state: dict[str, Any]) -> tuple[Identity, str]:
     return Identity(claims, datetime.fromisoformat(state["data"]["requested_at"])), tokens["id_token"]
 
 
-def sign_out_url(request: HttpRequest, id_token: str) -> str:
+def sign_out_url(request: PageRequest, id_token: str) -> str:
     """Return where the user ends their session at the provider, or "" if it has no such page."""
     with _failures_explained():
         endpoint = Provider(request).get_oauth2_adapter(request).openid_config.get("end_session_endpoint")

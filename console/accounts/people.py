@@ -6,13 +6,14 @@ from typing import Any
 from allauth.socialaccount.models import SocialAccount
 from django.contrib import messages
 from django.db.models import Exists, OuterRef, Prefetch, Q, QuerySet
-from django.http import HttpRequest, HttpResponse
+from django.http import HttpResponse
 from django.shortcuts import get_object_or_404, redirect, render
 from django.views.decorators.http import require_POST
 
 from console.accounts import form_pages, people_forms
 from console.accounts.form_pages import Given
 from console.people import signed_in
+from console.requests import PageRequest
 from registry import permissions
 from registry.models import AuthenticatorApp, Membership, Passkey, Person, keyset
 from registry.services.accounts import people
@@ -20,7 +21,7 @@ from registry.services.accounts import people
 SEARCHED = ("username", "first_name", "last_name", "email")
 
 
-def everyone(request: HttpRequest) -> HttpResponse:
+def everyone(request: PageRequest) -> HttpResponse:
     by = signed_in(request)
     may_manage = permissions.may_manage_catalog(by)
     if not may_manage:
@@ -34,7 +35,7 @@ def everyone(request: HttpRequest) -> HttpResponse:
     return render(request, "console/accounts/people.html", {"page": page, "search": search, "may_manage": may_manage})
 
 
-def invite(request: HttpRequest) -> HttpResponse:
+def invite(request: PageRequest) -> HttpResponse:
     by = signed_in(request)
     permissions.require_people_manager(by)
 
@@ -47,7 +48,7 @@ def invite(request: HttpRequest) -> HttpResponse:
     return form_pages.answer(request, "console/accounts/invite.html", people_forms.InvitationForm, submit)
 
 
-def person(request: HttpRequest, key: int) -> HttpResponse:
+def person(request: PageRequest, key: int) -> HttpResponse:
     shown = get_object_or_404(_people(request), pk=key)
 
     def submit(given: Given) -> HttpResponse:
@@ -60,7 +61,7 @@ def person(request: HttpRequest, key: int) -> HttpResponse:
 
 
 @require_POST
-def set_active(request: HttpRequest, key: int) -> HttpResponse:
+def set_active(request: PageRequest, key: int) -> HttpResponse:
     shown, is_active = get_object_or_404(_people(request), pk=key), "reactivate" in request.POST
     people.set_active(shown, is_active=is_active, by=signed_in(request))
     messages.success(request, f"{shown.name} is {'reactivated' if is_active else 'deactivated'}.")
@@ -68,14 +69,14 @@ def set_active(request: HttpRequest, key: int) -> HttpResponse:
 
 
 @require_POST
-def invite_again(request: HttpRequest, key: int) -> HttpResponse:
+def invite_again(request: PageRequest, key: int) -> HttpResponse:
     shown = get_object_or_404(_people(request), pk=key)
     people.invite_again(shown, by=signed_in(request))
     messages.success(request, f"An invitation is on its way to {shown.email}.")
     return redirect("person", key)
 
 
-def _people(request: HttpRequest) -> QuerySet[Any]:
+def _people(request: PageRequest) -> QuerySet[Any]:
     """Select all users with how they sign in, if the signed-in user may manage them."""
     permissions.require_people_manager(signed_in(request))
     return _with_sign_in()

@@ -7,7 +7,7 @@ from urllib.parse import quote
 
 from django import forms
 from django.contrib import messages
-from django.http import Http404, HttpRequest, HttpResponse
+from django.http import Http404, HttpResponse
 from django.shortcuts import get_object_or_404, redirect, render
 from django.views.decorators.http import require_POST
 
@@ -15,6 +15,7 @@ from console.accounts import form_pages, session, single_sign_on, user_agents
 from console.accounts.form_pages import Given
 from console.accounts.sign_in_forms import AppForm, ChangePasswordForm, ConfirmForm, NewPasskeyForm
 from console.people import signed_in
+from console.requests import PageRequest
 from registry.models import AuthenticatorApp, Passkey, RecoveryCode, SignIn
 from registry.quantities.plurals import counted
 from registry.services.accounts import passkeys, passwords, second_factors, sessions
@@ -23,7 +24,7 @@ SECRET, CHALLENGE = "new_authenticator_app", "new_passkey"
 MAX_SESSIONS = 100
 
 
-def security(request: HttpRequest) -> HttpResponse:
+def security(request: PageRequest) -> HttpResponse:
     by = signed_in(request)
     context = {
         "provider": form_pages.provider_name(),
@@ -39,7 +40,7 @@ def security(request: HttpRequest) -> HttpResponse:
 
 
 @require_POST
-def end_sessions(request: HttpRequest, key: int | None = None) -> HttpResponse:
+def end_sessions(request: PageRequest, key: int | None = None) -> HttpResponse:
     """End one other session, or all others."""
     by = signed_in(request)
     others = sessions.active(by).exclude(session_key=request.session.session_key)
@@ -47,7 +48,7 @@ def end_sessions(request: HttpRequest, key: int | None = None) -> HttpResponse:
     return _done(request, f"{counted(count, 'session')} ended.")
 
 
-def password(request: HttpRequest) -> HttpResponse:
+def password(request: PageRequest) -> HttpResponse:
     def submit(given: Given) -> HttpResponse:
         current = SignIn.objects.filter(session_key=request.session.session_key).first()
         person = passwords.change(given["new_password"], by=signed_in(request))
@@ -57,7 +58,7 @@ def password(request: HttpRequest) -> HttpResponse:
     return _confirmed(request, "Change password", "This signs you out everywhere else.", submit, ChangePasswordForm)
 
 
-def add_app(request: HttpRequest) -> HttpResponse:
+def add_app(request: PageRequest) -> HttpResponse:
     by = signed_in(request)
     if request.method != "POST" or SECRET not in request.session:
         request.session[SECRET] = second_factors.new_secret()
@@ -75,7 +76,7 @@ def add_app(request: HttpRequest) -> HttpResponse:
     return _confirmed(request, "Add authenticator app", lead, submit, AppForm, context)
 
 
-def add_passkey(request: HttpRequest) -> HttpResponse:
+def add_passkey(request: PageRequest) -> HttpResponse:
     by, site = signed_in(request), session.site(request)
 
     def submit(given: Given) -> HttpResponse:
@@ -90,16 +91,16 @@ def add_passkey(request: HttpRequest) -> HttpResponse:
     return _confirmed(request, "Add passkey", lead, submit, NewPasskeyForm, context)
 
 
-def remove_app(request: HttpRequest) -> HttpResponse:
+def remove_app(request: PageRequest) -> HttpResponse:
     return _remove(request, get_object_or_404(AuthenticatorApp, person=request.user), "authenticator app")
 
 
-def remove_passkey(request: HttpRequest, key: int) -> HttpResponse:
+def remove_passkey(request: PageRequest, key: int) -> HttpResponse:
     passkey = get_object_or_404(Passkey, person=request.user, pk=key)
     return _remove(request, passkey, f"passkey {passkey.name}")
 
 
-def recovery_codes(request: HttpRequest) -> HttpResponse:
+def recovery_codes(request: PageRequest) -> HttpResponse:
     def submit(given: Given) -> HttpResponse:
         codes = second_factors.replace_recovery_codes(by=signed_in(request))
         return _done(request, "Your old recovery codes no longer work.", codes)
@@ -107,14 +108,14 @@ def recovery_codes(request: HttpRequest) -> HttpResponse:
     return _confirmed(request, "Create new recovery codes", "Your old codes will stop working.", submit)
 
 
-def connect(request: HttpRequest) -> HttpResponse:
+def connect(request: PageRequest) -> HttpResponse:
     if not form_pages.provider_name():
         raise Http404("single sign-on is not set up")
     lead = "This removes your password and second factors from the registry. Only an administrator can undo it."
     return _confirmed(request, "Turn on single sign-on", lead, lambda given: single_sign_on.connect(request))
 
 
-def _remove(request: HttpRequest, factor: AuthenticatorApp | Passkey, name: str) -> HttpResponse:
+def _remove(request: PageRequest, factor: AuthenticatorApp | Passkey, name: str) -> HttpResponse:
     def submit(given: Given) -> HttpResponse:
         second_factors.remove(factor, by=signed_in(request))
         return _done(request, f"The {name} is removed.")
@@ -124,7 +125,7 @@ def _remove(request: HttpRequest, factor: AuthenticatorApp | Passkey, name: str)
 
 
 def _confirmed(
-    request: HttpRequest,
+    request: PageRequest,
     title: str,
     lead: str,
     submit: Callable[[Given], HttpResponse],
@@ -144,7 +145,7 @@ def _confirmed(
     return form_pages.answer(request, template, form_class, confirmed, lambda: shown | context())
 
 
-def _done(request: HttpRequest, message: str, codes: list[str] | None = None) -> HttpResponse:
+def _done(request: PageRequest, message: str, codes: list[str] | None = None) -> HttpResponse:
     """Report success. Recovery codes are shown in this response only."""
     messages.success(request, message)
     return render(request, "console/accounts/recovery_codes.html", {"codes": codes}) if codes else redirect("security")

@@ -9,12 +9,13 @@ from contextlib import contextmanager
 from http import HTTPStatus
 
 from django.contrib.auth.views import redirect_to_login
-from django.http import HttpRequest, HttpResponse, HttpResponseRedirect
+from django.http import HttpResponse, HttpResponseRedirect
 from django.shortcuts import redirect
 
 from console.accounts import form_pages, session
 from console.accounts.form_pages import Given
 from console.accounts.sign_in_forms import CodeForm, NewPasswordForm, PasskeyForm, SignInForm
+from console.requests import PageRequest
 from registry.errors import NotAllowed
 from registry.models import Passkey, Person, SignIn
 from registry.services.accounts import attempts, passkeys, passwords, second_factors
@@ -23,7 +24,7 @@ PENDING, CHALLENGE = "pending_sign_in", "passkey_to_sign_in"
 MAX_PENDING_SECONDS = 10 * 60
 
 
-def sign_in(request: HttpRequest) -> HttpResponse:
+def sign_in(request: PageRequest) -> HttpResponse:
     next_page = session.next_page(request)
     if request.user.is_authenticated:
         return HttpResponseRedirect(next_page)
@@ -41,7 +42,7 @@ def sign_in(request: HttpRequest) -> HttpResponse:
     )
 
 
-def code(request: HttpRequest) -> HttpResponse:
+def code(request: PageRequest) -> HttpResponse:
     person = _waiting_at("sign-in-code", request)
     if person is None:
         return redirect("sign-in")
@@ -58,7 +59,7 @@ def code(request: HttpRequest) -> HttpResponse:
     return form_pages.answer(request, "registration/code.html", CodeForm, submit, context)
 
 
-def passkey(request: HttpRequest) -> HttpResponse:
+def passkey(request: PageRequest) -> HttpResponse:
     site = session.site(request)
 
     def submit(given: Given) -> HttpResponse:
@@ -73,7 +74,7 @@ def passkey(request: HttpRequest) -> HttpResponse:
     return form_pages.answer(request, "registration/passkey.html", PasskeyForm, submit, context)
 
 
-def new_password(request: HttpRequest) -> HttpResponse:
+def new_password(request: PageRequest) -> HttpResponse:
     """Replace a password that someone else has set."""
     person = _waiting_at("sign-in-new-password", request)
     if person is None:
@@ -87,21 +88,21 @@ def new_password(request: HttpRequest) -> HttpResponse:
     return form_pages.answer(request, "registration/new_password.html", NewPasswordForm, submit, lambda: shown)
 
 
-def admin_sign_in(request: HttpRequest) -> HttpResponse:
+def admin_sign_in(request: PageRequest) -> HttpResponse:
     """Replace the sign-in page of Django's admin, which has neither second factors nor limits."""
     if request.user.is_authenticated and not request.user.is_staff:
         raise NotAllowed("Only staff can open the administration.", "Ask an administrator.")
     return redirect_to_login(session.next_page(request, default="admin:index"))
 
 
-def _finish(request: HttpRequest, person: Person, method: str, next_page: str) -> HttpResponse:
+def _finish(request: PageRequest, person: Person, method: str, next_page: str) -> HttpResponse:
     if person.must_change_password:
         return _continue_at("sign-in-new-password", request, person, method, next_page)
     session.begin(request, person, method)
     return HttpResponseRedirect(next_page)
 
 
-def _continue_at(step: str, request: HttpRequest, person: Person, method: str, next_page: str) -> HttpResponse:
+def _continue_at(step: str, request: PageRequest, person: Person, method: str, next_page: str) -> HttpResponse:
     request.session.flush()
     request.session[PENDING] = {
         "step": step,
@@ -114,7 +115,7 @@ def _continue_at(step: str, request: HttpRequest, person: Person, method: str, n
     return redirect(step)
 
 
-def _waiting_at(step: str, request: HttpRequest) -> Person | None:
+def _waiting_at(step: str, request: PageRequest) -> Person | None:
     """Return the user who has passed the steps before this one, unless their password has changed since."""
     pending = request.session.get(PENDING)
     if not pending or pending["step"] != step or pending["expires_at"] < time.time():

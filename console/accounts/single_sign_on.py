@@ -6,7 +6,7 @@ from typing import Any
 
 from django.conf import settings
 from django.contrib import auth, messages
-from django.http import Http404, HttpRequest, HttpResponse, HttpResponseRedirect
+from django.http import Http404, HttpResponse, HttpResponseRedirect
 from django.shortcuts import render
 from django.urls import reverse
 from django.views.decorators.cache import never_cache
@@ -14,6 +14,7 @@ from django.views.decorators.http import require_GET, require_POST
 
 from console.accounts import session
 from console.people import signed_in
+from console.requests import PageRequest
 from registry.errors import DomainError, NotAllowed
 from registry.models import Person, SignIn
 from registry.services.accounts import attempts, single_sign_on
@@ -32,25 +33,25 @@ class Confirmation:
 
 @never_cache
 @require_GET
-def start(request: HttpRequest) -> HttpResponse:
+def start(request: PageRequest) -> HttpResponse:
     try:
         return HttpResponseRedirect(_provider_url(request, {"next": session.next_page(request)}, fresh=False))
     except NotAllowed as refused:
         return _refused(request, refused, reverse("sign-in"))
 
 
-def connect(request: HttpRequest, *, invitation: str = "") -> HttpResponse:
+def connect(request: PageRequest, *, invitation: str = "") -> HttpResponse:
     """Connect the invited account, or else that of the signed-in user, to whoever authenticates now."""
     errand = {"invitation": invitation} if invitation else {"connect": True, "next": reverse("security")}
     return _leave(request, _provider_url(request, errand, fresh=True))
 
 
-def confirm(request: HttpRequest, form: dict[str, str]) -> HttpResponse:
+def confirm(request: PageRequest, form: dict[str, str]) -> HttpResponse:
     """Have the user authenticate again, and return to this address, where `take_confirmation` has the result."""
     return _leave(request, _provider_url(request, {"form": form, "next": request.path}, fresh=True))
 
 
-def take_confirmation(request: HttpRequest) -> Confirmation | None:
+def take_confirmation(request: PageRequest) -> Confirmation | None:
     """Return the confirmation for this address. Each is used once."""
     if request.method != "GET" or request.session.get(CONFIRMATION, {}).get("next") != request.path:
         return None
@@ -60,7 +61,7 @@ def take_confirmation(request: HttpRequest) -> Confirmation | None:
 
 @never_cache
 @require_GET
-def callback(request: HttpRequest) -> HttpResponse:
+def callback(request: PageRequest) -> HttpResponse:
     _require_provider()
     from console.accounts import openid_connect
 
@@ -82,7 +83,7 @@ def callback(request: HttpRequest) -> HttpResponse:
 
 @never_cache
 @require_POST
-def sign_out(request: HttpRequest) -> HttpResponse:
+def sign_out(request: PageRequest) -> HttpResponse:
     """End the session, and then the one at the provider if the user came from there."""
     id_token = request.session.get(ID_TOKEN)
     auth.logout(request)
@@ -97,7 +98,7 @@ def sign_out(request: HttpRequest) -> HttpResponse:
     return HttpResponseRedirect(session.next_page(request, default="sign-in"))
 
 
-def _person(request: HttpRequest, errand: dict[str, Any], identity: Identity) -> Person:
+def _person(request: PageRequest, errand: dict[str, Any], identity: Identity) -> Person:
     if "invitation" in errand:
         return single_sign_on.accept_invitation(errand["invitation"], identity)
     if "connect" in errand and request.user.is_authenticated:
@@ -109,7 +110,7 @@ def _person(request: HttpRequest, errand: dict[str, Any], identity: Identity) ->
         raise
 
 
-def _provider_url(request: HttpRequest, errand: dict[str, Any], *, fresh: bool) -> str:
+def _provider_url(request: PageRequest, errand: dict[str, Any], *, fresh: bool) -> str:
     _require_provider()
     from console.accounts import openid_connect
 
@@ -121,7 +122,7 @@ def _require_provider() -> None:
         raise Http404("single sign-on is not set up")
 
 
-def _leave(request: HttpRequest, url: str) -> HttpResponse:
+def _leave(request: PageRequest, url: str) -> HttpResponse:
     """Continue at the provider. The content security policy doesn't let a form redirect to another site."""
     response = render(request, "registration/leaving.html", {"url": url})
     response["Refresh"] = f"0; url={url}"
@@ -129,6 +130,6 @@ def _leave(request: HttpRequest, url: str) -> HttpResponse:
     return response
 
 
-def _refused(request: HttpRequest, refused: DomainError, back: str) -> HttpResponse:
+def _refused(request: PageRequest, refused: DomainError, back: str) -> HttpResponse:
     messages.error(request, f"{refused.message} {refused.fix}")
     return HttpResponseRedirect(back)

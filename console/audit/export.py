@@ -2,17 +2,17 @@
 
 from datetime import UTC, datetime
 
-from django.http import HttpRequest
 from django.http.response import HttpResponseBase
 
 from console.audit import log_filters
 from console.people import signed_in
+from console.requests import PageRequest
 from console.sheets import Row, writer_of
 from registry import permissions, streaming
 from registry.models import Event
 
 
-def audit_log(request: HttpRequest, format: str) -> HttpResponseBase:  # noqa: A002 - the address's own word
+def audit_log(request: PageRequest, format: str) -> HttpResponseBase:  # noqa: A002 - the address's own word
     """Export all events found as CSV or JSON, newest first, each with its hash in the chain."""
     permissions.require_log_reader(signed_in(request))
     write = writer_of(request, format, "the audit log")

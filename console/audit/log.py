@@ -1,10 +1,11 @@
 """The searchable audit log."""
 
-from django.http import HttpRequest, HttpResponse
+from django.http import HttpResponse
 from django.shortcuts import render
 
 from console.audit import log_filters
 from console.people import signed_in
+from console.requests import PageRequest
 from registry import permissions
 from registry.models import Integration, Person, keyset
 from registry.services.audit import event_names, events
@@ -12,7 +13,7 @@ from registry.services.audit import event_names, events
 MAX_NAMES = 200
 
 
-def audit_log(request: HttpRequest) -> HttpResponse:
+def audit_log(request: PageRequest) -> HttpResponse:
     permissions.require_log_reader(signed_in(request))
     asked = log_filters.asked(request.GET)
     each = "each" in request.GET or bool(asked["request"])

@@ -3,7 +3,7 @@
 from dataclasses import replace
 from typing import Any
 
-from django.http import Http404, HttpRequest, JsonResponse
+from django.http import Http404, JsonResponse
 from django.middleware.csrf import get_token
 from django.template.loader import render_to_string
 from django.views.decorators.cache import never_cache
@@ -13,6 +13,7 @@ from console import fields
 from console.authoring import presence, progress, saving
 from console.authoring.editor import INCOMPLETE, Sheet, desk, posted_sheet, save_rest, shown
 from console.people import signed_in
+from console.requests import PageRequest
 from registry.errors import DomainError
 from registry.record import SECTIONS
 
@@ -21,7 +22,7 @@ YAML = "yaml"
 
 @never_cache
 @require_GET
-def here(request: HttpRequest, slug: str, section: str) -> JsonResponse:
+def here(request: PageRequest, slug: str, section: str) -> JsonResponse:
     """Record that this user is still in this section, and return the other users in the draft and its ETag."""
     if section not in (*SECTIONS, YAML):
         raise Http404(section)
@@ -40,7 +41,7 @@ def here(request: HttpRequest, slug: str, section: str) -> JsonResponse:
 
 
 @require_POST
-def autosave(request: HttpRequest, slug: str, section: str) -> JsonResponse:
+def autosave(request: PageRequest, slug: str, section: str) -> JsonResponse:
     """Save the section's valid values while the user types, and return what others have saved in the meantime."""
     if section not in SECTIONS:
         raise Http404(section)

@@ -5,13 +5,14 @@ from typing import Any
 
 from django.contrib import messages
 from django.db.models import Count
-from django.http import FileResponse, Http404, HttpRequest, HttpResponse
+from django.http import FileResponse, Http404, HttpResponse
 from django.shortcuts import get_object_or_404, redirect, render
 from django.views.decorators.http import require_POST, require_safe
 
 from console import subject
 from console.comparison import compared
 from console.people import signed_in
+from console.requests import PageRequest
 from registry import importers
 from registry.errors import Conflict
 from registry.models import Description, Revision, keyset
@@ -24,7 +25,7 @@ PAGE_SIZE = 30
 
 
 @require_safe
-def overview(request: HttpRequest, slug: str) -> HttpResponse:
+def overview(request: PageRequest, slug: str) -> HttpResponse:
     """List the descriptions and sources, and offer to submit a draft that they changed."""
     context = _context(request, slug)
     revision = context["revision"]
@@ -47,7 +48,7 @@ def _change(draft: Revision, changed: list[Description]) -> dict[str, Any]:
 
 
 @require_safe
-def reference(request: HttpRequest, slug: str, name: str) -> HttpResponse:
+def reference(request: PageRequest, slug: str, name: str) -> HttpResponse:
     """Show the entries of a description that contain all words of the search."""
     context = _context(request, slug)
     kept = get_object_or_404(Description.objects.of(context["revision"]), name=name)
@@ -63,7 +64,7 @@ def reference(request: HttpRequest, slug: str, name: str) -> HttpResponse:
 
 
 @require_safe
-def download(request: HttpRequest, slug: str, name: str) -> FileResponse:
+def download(request: PageRequest, slug: str, name: str) -> FileResponse:
     revision = subject.revision(subject.find(slug), request.GET.get("revision", ""))
     kept = get_object_or_404(Description.objects.of(revision), name=name)
     file = descriptions.file_of(kept, request.GET.get("file", ""))
@@ -75,7 +76,7 @@ def download(request: HttpRequest, slug: str, name: str) -> FileResponse:
 
 
 @require_POST
-def remove(request: HttpRequest, slug: str, name: str) -> HttpResponse:
+def remove(request: PageRequest, slug: str, name: str) -> HttpResponse:
     try:
         descriptions.remove(subject.revision(subject.find(slug), ""), name, by=signed_in(request))
     except Conflict as refused:
@@ -85,7 +86,7 @@ def remove(request: HttpRequest, slug: str, name: str) -> HttpResponse:
     return redirect("descriptions", slug)
 
 
-def _context(request: HttpRequest, slug: str) -> dict[str, Any]:
+def _context(request: PageRequest, slug: str) -> dict[str, Any]:
     integration = subject.find(slug)
     revision = subject.revision(integration, request.GET.get("revision", ""))
     revision.integration = integration

@@ -1,13 +1,14 @@
 """The differences between any two versions of an integration."""
 
 from django.conf import settings
-from django.http import HttpRequest, HttpResponse
+from django.http import HttpResponse
 from django.shortcuts import render
 from django.utils.http import urlencode
 
 from console import subject
 from console.comparison import MAX_CHANGES, compared
 from console.people import signed_in
+from console.requests import PageRequest
 from registry.models import Version, version_of
 from registry.record import SECTIONS
 from registry.services.authoring import verdicts
@@ -16,7 +17,7 @@ VIEWS = ("inline", "side")
 YEAR_SECONDS = 31_536_000
 
 
-def difference(request: HttpRequest, slug: str) -> HttpResponse:
+def difference(request: PageRequest, slug: str) -> HttpResponse:
     """Compare two versions of an integration. Each is a revision or the text of a review."""
     integration = subject.find(slug)
     asked = request.GET
@@ -55,7 +56,7 @@ def _before(new: Version) -> Version | None:
     return version_of(base) if base else None
 
 
-def _view(request: HttpRequest) -> str:
+def _view(request: PageRequest) -> str:
     """Return the layout given in the address, or else the one used last."""
     wanted = request.GET.get("view", request.COOKIES.get("diff", ""))
     return wanted if wanted in VIEWS else VIEWS[0]

@@ -2,7 +2,7 @@
 
 import re
 
-from django.http import HttpRequest, HttpResponse
+from django.http import HttpResponse
 from django.shortcuts import redirect, render
 from django.utils.safestring import mark_safe
 from django.views.decorators.http import require_POST
@@ -10,6 +10,7 @@ from django.views.decorators.http import require_POST
 from console import subject
 from console.authoring import outline
 from console.people import signed_in
+from console.requests import PageRequest
 from registry.exporters.pact import pacts
 from registry.exporters.paper import paper_rules
 from registry.exporters.saga import saga_svg
@@ -25,7 +26,7 @@ MAX_SHRUNK_WIDTH = 1_250
 """The maximum width of a diagram that stays legible when scaled to fit the page. Wider diagrams scroll."""
 
 
-def document(request: HttpRequest, slug: str) -> HttpResponse:
+def document(request: PageRequest, slug: str) -> HttpResponse:
     """Show the newest version, or the one in `?revision=`, which may also be a reviewed text that was changed later."""
     integration = subject.find(slug)
     version = subject.version(integration, request.GET.get("revision", ""))
@@ -53,7 +54,7 @@ def document(request: HttpRequest, slug: str) -> HttpResponse:
     return render(request, "console/authoring/document/page.html", context)
 
 
-def paper(request: HttpRequest, slug: str) -> HttpResponse:
+def paper(request: PageRequest, slug: str) -> HttpResponse:
     """Return the headers and footers for printing a version. The address changes whenever their content does."""
     integration = subject.find(slug)
     version = subject.version(integration, request.GET.get("revision", ""))
@@ -66,7 +67,7 @@ def paper(request: HttpRequest, slug: str) -> HttpResponse:
 
 
 @require_POST
-def start_draft(request: HttpRequest, slug: str) -> HttpResponse:
+def start_draft(request: PageRequest, slug: str) -> HttpResponse:
     """Create a draft from the newest revision and open it in the editor."""
     revisions.start_draft(subject.find(slug), by=signed_in(request))
     return redirect("edit", slug, "overview")

@@ -3,11 +3,12 @@
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 
-from django.http import Http404, HttpRequest, HttpResponse
+from django.http import Http404, HttpResponse
 from django.shortcuts import render
 
 from console import subject
 from console.people import signed_in
+from console.requests import PageRequest
 from registry import exporters
 from registry.exporters.markdown import Cover
 from registry.models.versions import version_of
@@ -32,7 +33,7 @@ class Row:
         return ": ".join(filter(None, (self.file.exporter.label, self.file.contract)))
 
 
-def exports(request: HttpRequest, slug: str) -> HttpResponse:
+def exports(request: PageRequest, slug: str) -> HttpResponse:
     integration = subject.find(slug)
     revision = subject.revision(integration, request.GET.get("revision", ""))
     about = cover(revision)
@@ -54,7 +55,7 @@ def _rows(record: DesignRecord, about: Cover, group: Iterable[exporters.Exporter
             yield Row(file, problem=str(refusal))
 
 
-def export(request: HttpRequest, slug: str, name: str) -> HttpResponse:
+def export(request: PageRequest, slug: str, name: str) -> HttpResponse:
     """Download one file."""
     exporter = exporters.find(name)
     if exporter is None:

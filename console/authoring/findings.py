@@ -1,16 +1,17 @@
 """The findings of the rules that compare integrations."""
 
 from django.db.models import Count
-from django.http import HttpRequest, HttpResponse
+from django.http import HttpResponse
 from django.shortcuts import render
 
+from console.requests import PageRequest
 from registry.models import Survey, SurveyFinding, keyset
 from registry.rules import RULES
 
 MAX_LENGTH = 60
 
 
-def findings(request: HttpRequest) -> HttpResponse:
+def findings(request: PageRequest) -> HttpResponse:
     """Show the findings of the newest survey by rule and severity, the most severe first."""
     asked = {name: request.GET.get(name, "").replace("\x00", "")[:MAX_LENGTH] for name in ("rule", "severity")}
     cursor = request.GET.get("cursor", "").replace("\x00", "")

@@ -2,13 +2,14 @@
 
 from django import forms
 from django.contrib import messages
-from django.http import HttpRequest, HttpResponse
+from django.http import HttpResponse
 from django.shortcuts import get_object_or_404, redirect, render
 from django.views.decorators.http import require_http_methods, require_POST
 
 from console import subject
 from console.forms import put_problems
 from console.people import signed_in
+from console.requests import PageRequest
 from registry import permissions
 from registry.errors import Conflict, DomainError, Invalid
 from registry.models import FollowedSource, Integration, Person
@@ -45,7 +46,7 @@ class SourceForm(forms.Form):
 
 
 @require_http_methods(["GET", "HEAD", "POST"])
-def follow(request: HttpRequest, slug: str) -> HttpResponse:
+def follow(request: PageRequest, slug: str) -> HttpResponse:
     integration, by = subject.find(slug), signed_in(request)
     permissions.require_writer(by, integration)
     known = next(
@@ -72,7 +73,7 @@ def _followed(form: SourceForm, integration: Integration, by: Person) -> Followe
 
 
 @require_POST
-def act(request: HttpRequest, slug: str, key: int) -> HttpResponse:
+def act(request: PageRequest, slug: str, key: int) -> HttpResponse:
     """Read a source now, or stop following it."""
     source = get_object_or_404(subject.find(slug).followed_sources, pk=key)
     if "stop" not in request.POST:
@@ -82,7 +83,7 @@ def act(request: HttpRequest, slug: str, key: int) -> HttpResponse:
     return redirect("descriptions", slug)
 
 
-def _outcome(request: HttpRequest, source: FollowedSource) -> HttpResponse:
+def _outcome(request: PageRequest, source: FollowedSource) -> HttpResponse:
     level = messages.ERROR if source.outcome == FollowedSource.Outcome.FAILED else messages.SUCCESS
     messages.add_message(request, level, source.detail or "The source has not changed.")
     return redirect("descriptions", source.integration.slug)

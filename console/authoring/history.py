@@ -2,7 +2,7 @@
 
 from django.contrib import messages
 from django.db.models import Prefetch
-from django.http import HttpRequest, HttpResponse
+from django.http import HttpResponse
 from django.shortcuts import redirect, render
 from django.views.decorators.http import require_http_methods
 
@@ -11,6 +11,7 @@ from console.authoring import timeline
 from console.authoring.editor import no_draft
 from console.comparison import compared
 from console.people import signed_in
+from console.requests import PageRequest
 from registry import permissions
 from registry.errors import DomainError, Invalid, Stale
 from registry.models import Integration, Review, Revision, Version, keyset
@@ -23,7 +24,7 @@ STALE = (
 )
 
 
-def history(request: HttpRequest, slug: str) -> HttpResponse:
+def history(request: PageRequest, slug: str) -> HttpResponse:
     """List the revisions, newest first, each with its rounds of review and where it was served."""
     integration = subject.find(slug)
     rounds = Review.objects.select_related("submitted_by", "ended_by").defer(*timeline.UNREAD)
@@ -42,7 +43,7 @@ def history(request: HttpRequest, slug: str) -> HttpResponse:
 
 
 @require_http_methods(["GET", "HEAD", "POST"])
-def restore(request: HttpRequest, slug: str) -> HttpResponse:
+def restore(request: PageRequest, slug: str) -> HttpResponse:
     """Show what an older version would change in the draft, and let the user choose the sections to restore."""
     integration = subject.find(slug)
     version = subject.version(integration, request.GET.get("from", "in-force"))
@@ -63,7 +64,7 @@ def restore(request: HttpRequest, slug: str) -> HttpResponse:
 
 
 def _restore_page(
-    request: HttpRequest, integration: Integration, version: Version, notice: str = "", *, status: int = 200
+    request: PageRequest, integration: Integration, version: Version, notice: str = "", *, status: int = 200
 ) -> HttpResponse:
     if _is_frozen(integration):
         return no_draft(request, integration, status=409)

@@ -4,12 +4,13 @@ import functools
 from collections.abc import Sequence
 from typing import Any, get_args
 
-from django.http import HttpRequest, HttpResponse
+from django.http import HttpResponse
 
 from console import list_pages
 from console.list_pages import MAX_CHOICES, Choice
 from console.listings import INTEGRATIONS, ListQuery
 from console.people import signed_in
+from console.requests import PageRequest
 from registry import permissions
 from registry.models import ME, NOBODY, Integration, Revision, choices, keyset
 from registry.models.people import display_name
@@ -25,7 +26,7 @@ SHOWN = (
 """The fields that the columns show or sort by."""
 
 
-def integrations(request: HttpRequest) -> HttpResponse:
+def integrations(request: PageRequest) -> HttpResponse:
     by = signed_in(request)
     may_edit = permissions.may_edit(by)
 

@@ -6,13 +6,14 @@ from typing import Any
 
 from django.contrib import messages
 from django.db.models import Count, OuterRef, QuerySet
-from django.http import Http404, HttpRequest, HttpResponse, QueryDict
+from django.http import Http404, HttpResponse, QueryDict
 from django.shortcuts import redirect, render
 from django.urls import reverse
 
 from console.authoring.integrations import COUNTED_UP_TO
 from console.listings import INTEGRATIONS, MAX_CURSOR_LENGTH, ListQuery, plain
 from console.people import signed_in
+from console.requests import PageRequest
 from registry import permissions, scoping
 from registry.errors import Invalid
 from registry.models import Integration, Person, Tag, Tagging, counted, keyset
@@ -52,7 +53,7 @@ ACTS = {
 }
 
 
-def label(request: HttpRequest) -> HttpResponse:
+def label(request: PageRequest) -> HttpResponse:
     """GET lists the selected integrations and asks for tags or an owner. POST changes exactly the listed ones."""
     by = signed_in(request)
     permissions.require_labeler(by)
@@ -72,7 +73,7 @@ def label(request: HttpRequest) -> HttpResponse:
     return redirect(f"{reverse('integrations')}?{asked.query or 'order=name'}")
 
 
-def tags(request: HttpRequest) -> HttpResponse:
+def tags(request: PageRequest) -> HttpResponse:
     """List all tags, each with its number of integrations."""
     uses = Tagging.objects.filter(tag=OuterRef("pk")).order_by("integration").values("integration")
     found = Tag.objects.in_use().annotate(count=counted(uses, up_to=COUNTED_UP_TO))
@@ -96,7 +97,7 @@ def _keys(given: QueryDict, asked: ListQuery, by: Person) -> list[int]:
 
 
 def _page(
-    request: HttpRequest, act: Act, keys: list[int], asked: ListQuery, *, problem: Problem | None = None
+    request: PageRequest, act: Act, keys: list[int], asked: ListQuery, *, problem: Problem | None = None
 ) -> HttpResponse:
     too_many = len(keys) > MAX_AT_ONCE
     rows = Integration.objects.filter(pk__in=[] if too_many else keys)
@@ -137,7 +138,7 @@ def _typed(given: QueryDict) -> list[str]:
     return given.get("tags", "").replace(",", " ").split()
 
 
-def _say(request: HttpRequest, act: Act, outcome: Outcome) -> None:
+def _say(request: PageRequest, act: Act, outcome: Outcome) -> None:
     """Report the result, with the names of integrations that could not be changed."""
     many = "integration" if outcome.changed == 1 else "integrations"
     said = f"{outcome.changed:,} {many} {act.told}."

@@ -3,12 +3,13 @@
 import uuid
 
 from django.contrib import messages
-from django.http import HttpRequest, HttpResponse
+from django.http import HttpResponse
 from django.shortcuts import redirect, render
 from django.urls import reverse
 from django.views.decorators.http import require_http_methods
 
 from console.people import signed_in
+from console.requests import PageRequest
 from console.uploads import uploaded
 from registry import permissions
 from registry.errors import Invalid
@@ -18,7 +19,7 @@ CHOOSE = "console/authoring/import/landscape.html"
 
 
 @require_http_methods(["GET", "HEAD", "POST"])
-def choose(request: HttpRequest) -> HttpResponse:
+def choose(request: PageRequest) -> HttpResponse:
     by = signed_in(request)
     permissions.require_landscape_importer(by)
     if request.method != "POST":
@@ -35,7 +36,7 @@ def choose(request: HttpRequest) -> HttpResponse:
 
 
 @require_http_methods(["GET", "HEAD", "POST"])
-def preview(request: HttpRequest, upload: uuid.UUID) -> HttpResponse:
+def preview(request: PageRequest, upload: uuid.UUID) -> HttpResponse:
     by = signed_in(request)
     permissions.require_landscape_importer(by)
     kept = uploads.find(upload, by=by)

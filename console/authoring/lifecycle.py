@@ -3,12 +3,13 @@
 from typing import Any
 
 from django.contrib import messages
-from django.http import HttpRequest, HttpResponse
+from django.http import HttpResponse
 from django.shortcuts import redirect, render
 from django.views.decorators.http import require_http_methods
 
 from console import subject
 from console.people import signed_in
+from console.requests import PageRequest
 from registry import permissions
 from registry.errors import Invalid
 from registry.models import Integration
@@ -16,7 +17,7 @@ from registry.services.authoring import lifecycle
 
 
 @require_http_methods(["GET", "HEAD", "POST"])
-def deprecate(request: HttpRequest, slug: str) -> HttpResponse:
+def deprecate(request: PageRequest, slug: str) -> HttpResponse:
     """Show what deprecating does, and ask for a reason."""
     integration = _to_change(request, slug)
     if request.method != "POST":
@@ -30,7 +31,7 @@ def deprecate(request: HttpRequest, slug: str) -> HttpResponse:
 
 
 @require_http_methods(["GET", "HEAD", "POST"])
-def retire(request: HttpRequest, slug: str) -> HttpResponse:
+def retire(request: PageRequest, slug: str) -> HttpResponse:
     """Show what retiring does and who still uses the integration. Ask for a reason, or for an approver's decision."""
     by, integration = signed_in(request), subject.find(slug)
     if integration.retirement_requested_at is not None:
@@ -49,13 +50,13 @@ def retire(request: HttpRequest, slug: str) -> HttpResponse:
     return redirect("integration", slug)
 
 
-def _to_change(request: HttpRequest, slug: str) -> Integration:
+def _to_change(request: PageRequest, slug: str) -> Integration:
     integration = subject.find(slug)
     permissions.require_state_changer(signed_in(request), integration)
     return integration
 
 
-def _requested(request: HttpRequest, integration: Integration) -> HttpResponse:
+def _requested(request: PageRequest, integration: Integration) -> HttpResponse:
     """Let an approver agree to or decline a request to retire the integration."""
     by, act = signed_in(request), request.POST.get("act", "")
     if act == "agree":
@@ -69,7 +70,7 @@ def _requested(request: HttpRequest, integration: Integration) -> HttpResponse:
     return _page(request, integration, "retire")
 
 
-def _page(request: HttpRequest, integration: Integration, act: str, problem: Invalid | None = None) -> HttpResponse:
+def _page(request: PageRequest, integration: Integration, act: str, problem: Invalid | None = None) -> HttpResponse:
     by = signed_in(request)
     context: dict[str, Any] = {
         "integration": integration,

@@ -1,7 +1,7 @@
 """Settings of lists: saved views, the default view, and the columns."""
 
 from django.contrib import messages
-from django.http import Http404, HttpRequest, HttpResponse, QueryDict
+from django.http import Http404, HttpResponse, QueryDict
 from django.shortcuts import get_object_or_404, redirect, render
 from django.urls import reverse
 from django.views.decorators.http import require_POST
@@ -9,12 +9,13 @@ from django.views.decorators.http import require_POST
 from console.listings import LISTINGS, Listing, ListQuery
 from console.numbers import number
 from console.people import signed_in
+from console.requests import PageRequest
 from registry.errors import Conflict, Invalid
 from registry.models import ListPreference, SavedView
 from registry.services.authoring import lists
 
 
-def views(request: HttpRequest, page: str) -> HttpResponse:
+def views(request: PageRequest, page: str) -> HttpResponse:
     """Show the saved views of a list: the user's own, which can be changed, and shared ones."""
     listing = _listing(page)
     if request.method == "POST":
@@ -23,7 +24,7 @@ def views(request: HttpRequest, page: str) -> HttpResponse:
 
 
 @require_POST
-def view(request: HttpRequest, page: str, key: int) -> HttpResponse:
+def view(request: PageRequest, page: str, key: int) -> HttpResponse:
     """Rename, share or delete a view."""
     by, listing = signed_in(request), _listing(page)
     held = get_object_or_404(SavedView.objects.open_to(by, page), pk=key)
@@ -40,7 +41,7 @@ def view(request: HttpRequest, page: str, key: int) -> HttpResponse:
 
 
 @require_POST
-def default(request: HttpRequest, page: str) -> HttpResponse:
+def default(request: PageRequest, page: str) -> HttpResponse:
     """Set the user's default view of a list. Without a view, the list starts unfiltered."""
     by, listing = signed_in(request), _listing(page)
     key = request.POST.get("view", "")
@@ -52,7 +53,7 @@ def default(request: HttpRequest, page: str) -> HttpResponse:
 
 
 @require_POST
-def columns(request: HttpRequest, page: str) -> HttpResponse:
+def columns(request: PageRequest, page: str) -> HttpResponse:
     """Show these columns and remember them."""
     by, listing = signed_in(request), _listing(page)
     asked = ListQuery.of(listing, QueryDict(request.POST.get("query", "")))
@@ -62,7 +63,7 @@ def columns(request: HttpRequest, page: str) -> HttpResponse:
     return redirect(_address(wanted))
 
 
-def _save(request: HttpRequest, listing: Listing) -> HttpResponse:
+def _save(request: PageRequest, listing: Listing) -> HttpResponse:
     """Save the list's query from the form as a view."""
     asked = ListQuery.of(listing, QueryDict(request.POST.get("query", "")))
     name, is_shared = request.POST.get("name", ""), "is_shared" in request.POST
@@ -77,7 +78,7 @@ def _save(request: HttpRequest, listing: Listing) -> HttpResponse:
     return redirect(_address(asked))
 
 
-def _page(request: HttpRequest, listing: Listing, more: dict[str, object], status: int = 200) -> HttpResponse:
+def _page(request: PageRequest, listing: Listing, more: dict[str, object], status: int = 200) -> HttpResponse:
     by = signed_in(request)
     found = list(SavedView.objects.open_to(by, listing.page))
     preference = ListPreference.objects.filter(person=by, page=listing.page).first()

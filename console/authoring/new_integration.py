@@ -3,13 +3,14 @@
 from typing import Any
 
 from django.contrib import messages
-from django.http import HttpRequest, HttpResponse
+from django.http import HttpResponse
 from django.shortcuts import redirect, render
 from django.views.decorators.http import require_http_methods
 
 from console.authoring import import_preview
 from console.authoring import imports as bringing
 from console.people import signed_in
+from console.requests import PageRequest
 from registry import importers, permissions, skeletons
 from registry.errors import Invalid
 from registry.models import Integration
@@ -22,7 +23,7 @@ MAX_TO_COPY = 200
 
 
 @require_http_methods(["GET", "HEAD", "POST"])
-def new(request: HttpRequest) -> HttpResponse:
+def new(request: PageRequest) -> HttpResponse:
     """Start from a file, a template, a copy, or an empty record."""
     by = signed_in(request)
     permissions.require_creator(by)
@@ -35,7 +36,7 @@ def new(request: HttpRequest) -> HttpResponse:
     return _begun(request)
 
 
-def _begun(request: HttpRequest) -> HttpResponse:
+def _begun(request: PageRequest) -> HttpResponse:
     typed = {name: request.POST.get(name, "").strip() for name in ("name", "slug", "project", "start", "copy")}
     typed["slug"] = typed["slug"] or import_preview.suggested(typed["name"])
     try:
@@ -72,7 +73,7 @@ def _copied(slug: str) -> dict[str, Any]:
 
 
 def _new_page(
-    request: HttpRequest,
+    request: PageRequest,
     typed: dict[str, str],
     problems: dict[str, Problem] | None = None,
     brought: bringing.Brought | None = None,

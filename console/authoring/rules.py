@@ -1,9 +1,10 @@
 """The list of all rules, and a help page for each."""
 
-from django.http import Http404, HttpRequest, HttpResponse
+from django.http import Http404, HttpResponse
 from django.shortcuts import render
 
 from console.authoring import rule_guides
+from console.requests import PageRequest
 from registry.models import Integration, SurveyFinding
 from registry.record.findings import Severity
 from registry.rules import RULES
@@ -13,7 +14,7 @@ MAX_FOUND = 20
 COUNTED_UP_TO = 1_000
 
 
-def rules(request: HttpRequest) -> HttpResponse:
+def rules(request: PageRequest) -> HttpResponse:
     """Show all rules, or those that match a search."""
     words, severity = (request.GET.get(name, "").replace("\x00", "").strip()[:MAX_LENGTH] for name in ("q", "severity"))
     found = rule_guides.searched(words, severity)
@@ -28,7 +29,7 @@ def rules(request: HttpRequest) -> HttpResponse:
     return render(request, "console/authoring/rules.html", context)
 
 
-def rule(request: HttpRequest, code: str) -> HttpResponse:
+def rule(request: PageRequest, code: str) -> HttpResponse:
     """Show why a rule exists, how to fix its findings, and its findings in the latest survey."""
     if code not in RULES:
         raise Http404(f"There is no rule {code!r}.")

@@ -6,32 +6,33 @@ from typing import Any
 from django import forms
 from django.contrib import messages
 from django.db.models import Model
-from django.http import HttpRequest, HttpResponse
+from django.http import HttpResponse
 from django.shortcuts import get_object_or_404, redirect, render
 
 from console.catalogue.forms import EnvironmentForm, SystemForm, TeamForm
 from console.forms import put_problems
 from console.people import signed_in
+from console.requests import PageRequest
 from registry import permissions
 from registry.errors import DomainError, NotAllowed
 from registry.models import Environment, System, Team
 from registry.services.catalogue import entries
 
 
-def edit_system(request: HttpRequest, slug: str = "") -> HttpResponse:
+def edit_system(request: PageRequest, slug: str = "") -> HttpResponse:
     return _edit(request, System, SystemForm, entries.save_system, slug)
 
 
-def edit_team(request: HttpRequest, slug: str = "") -> HttpResponse:
+def edit_team(request: PageRequest, slug: str = "") -> HttpResponse:
     return _edit(request, Team, TeamForm, entries.save_team, slug)
 
 
-def edit_environment(request: HttpRequest, slug: str = "") -> HttpResponse:
+def edit_environment(request: PageRequest, slug: str = "") -> HttpResponse:
     return _edit(request, Environment, EnvironmentForm, entries.save_environment, slug)
 
 
 def _edit(
-    request: HttpRequest, model: type[Model], form_type: Any, save: Callable[..., Any], slug: str
+    request: PageRequest, model: type[Model], form_type: Any, save: Callable[..., Any], slug: str
 ) -> HttpResponse:
     by = signed_in(request)
     may_add = model is System and not slug and permissions.may_add_system(by)

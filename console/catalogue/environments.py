@@ -4,11 +4,12 @@ from collections.abc import Sequence
 from typing import Any
 
 from django.db.models import Exists, OuterRef
-from django.http import HttpRequest, HttpResponse
+from django.http import HttpResponse
 from django.shortcuts import get_object_or_404, render
 
 from console.listings import MAX_CURSOR_LENGTH, plain
 from console.people import signed_in
+from console.requests import PageRequest
 from registry import permissions
 from registry.models import Environment, Integration, Page, Release, counted, keyset
 
@@ -16,7 +17,7 @@ COUNTED_UP_TO = 1_000
 MAX_SIDE_BY_SIDE = 6
 
 
-def environments(request: HttpRequest) -> HttpResponse:
+def environments(request: PageRequest) -> HttpResponse:
     served = Release.objects.filter(environment=OuterRef("pk")).order_by().values("integration").distinct()
     places = list(
         Environment.objects.select_related("counter", "promoted_from").annotate(
@@ -33,7 +34,7 @@ def environments(request: HttpRequest) -> HttpResponse:
     return render(request, "console/catalogue/environments.html", context)
 
 
-def environment(request: HttpRequest, slug: str) -> HttpResponse:
+def environment(request: PageRequest, slug: str) -> HttpResponse:
     found = get_object_or_404(Environment.objects.select_related("counter", "promoted_from"), slug=slug)
     show = "releases" if request.GET.get("show") == "releases" else "served"
     cursor = plain(request.GET.get("cursor", ""), max_length=MAX_CURSOR_LENGTH)

@@ -3,11 +3,12 @@
 from typing import Any, get_args
 
 from django.db.models import QuerySet
-from django.http import HttpRequest, HttpResponse
+from django.http import HttpResponse
 from django.shortcuts import render
 from django.utils.safestring import mark_safe
 
 from console.catalogue import landscape_map as maps
+from console.requests import PageRequest
 from registry.exporters.landscape import NotArranged, TimedOut, landscape_mermaid
 from registry.models import Environment, Integration, System, Team
 from registry.models.landscape import Wanted
@@ -18,7 +19,7 @@ MAX_LENGTH = 100
 MAX_CHOICES = 200
 
 
-def landscape(request: HttpRequest) -> HttpResponse:
+def landscape(request: PageRequest) -> HttpResponse:
     wanted, system = _wanted(request), _asked(request, "system")
     shown = maps.shown(wanted, system)
     places = shown.graph.places
@@ -45,18 +46,18 @@ def _draw(selection: maps.Shown) -> dict[str, Any]:
     return {"map": mark_safe(svg)}  # noqa: S308
 
 
-def mermaid(request: HttpRequest) -> HttpResponse:
+def mermaid(request: PageRequest) -> HttpResponse:
     """Download the same map as Mermaid text."""
     text = landscape_mermaid(maps.shown(_wanted(request), _asked(request, "system")).graph)
     headers = {"Content-Disposition": 'attachment; filename="landscape.mmd"'}
     return HttpResponse(text, content_type="text/vnd.mermaid; charset=utf-8", headers=headers)
 
 
-def _wanted(request: HttpRequest) -> Wanted:
+def _wanted(request: PageRequest) -> Wanted:
     return Wanted(**{name: _asked(request, name) for name in ("team", "criticality", "type", "state", "environment")})
 
 
-def _asked(request: HttpRequest, name: str) -> str:
+def _asked(request: PageRequest, name: str) -> str:
     return request.GET.get(name, "").replace("\x00", "").strip()[:MAX_LENGTH]
 
 

@@ -3,13 +3,14 @@
 from typing import Any
 
 from django.db.models import Count, OuterRef, Q, QuerySet
-from django.http import HttpRequest, HttpResponse
+from django.http import HttpResponse
 from django.shortcuts import get_object_or_404, render
 from django.utils import timezone
 
 from console import list_pages
 from console.listings import SYSTEMS, ListQuery
 from console.people import signed_in
+from console.requests import PageRequest
 from registry import permissions
 from registry.models import (
     IndexedContract,
@@ -30,7 +31,7 @@ MAX_USES = 100
 MAX_UNKNOWN = 20
 
 
-def systems(request: HttpRequest) -> HttpResponse:
+def systems(request: PageRequest) -> HttpResponse:
     by = signed_in(request)
     may_manage = permissions.may_manage_catalog(by)
     may_add = may_manage or permissions.may_add_system(by)
@@ -51,7 +52,7 @@ def systems(request: HttpRequest) -> HttpResponse:
     return list_pages.answer(request, SYSTEMS, found=found, menus=menus, whole=whole)
 
 
-def system(request: HttpRequest, slug: str) -> HttpResponse:
+def system(request: PageRequest, slug: str) -> HttpResponse:
     """Show what the records say about a system, even if the system is not in the catalog."""
     by = signed_in(request)
     may_manage = permissions.may_manage_catalog(by)

@@ -3,12 +3,13 @@
 from typing import Any
 
 from django.db.models import Count, OuterRef, Q, QuerySet
-from django.http import HttpRequest, HttpResponse
+from django.http import HttpResponse
 from django.shortcuts import get_object_or_404, render
 
 from console import list_pages
 from console.listings import TEAMS, ListQuery
 from console.people import signed_in
+from console.requests import PageRequest
 from registry import permissions
 from registry.models import IndexedParty, Integration, Page, Review, System, Team, counted, keyset
 
@@ -16,7 +17,7 @@ COUNTED_UP_TO = 1_000
 MAX_USES = 100
 
 
-def teams(request: HttpRequest) -> HttpResponse:
+def teams(request: PageRequest) -> HttpResponse:
     may_manage = permissions.may_manage_catalog(signed_in(request))
 
     def found(asked: ListQuery) -> dict[str, Any]:
@@ -29,7 +30,7 @@ def teams(request: HttpRequest) -> HttpResponse:
     return list_pages.answer(request, TEAMS, found=found, whole=whole)
 
 
-def team(request: HttpRequest, slug: str) -> HttpResponse:
+def team(request: PageRequest, slug: str) -> HttpResponse:
     """Show what the records say about a team, even if the team is not in the catalog."""
     found = Team.objects.prefetch_related("memberships__person", "systems").filter(slug=slug).first()
     listing = Integration.objects.listing(team=slug).prefetch_related("current__indexed_parties")

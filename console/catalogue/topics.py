@@ -2,11 +2,12 @@
 
 from typing import Any, get_args
 
-from django.http import Http404, HttpRequest, HttpResponse
+from django.http import Http404, HttpResponse
 from django.shortcuts import render
 
 from console import list_pages
 from console.listings import EVENTS, TOPICS, ListQuery
+from console.requests import PageRequest
 from registry.models import IndexedTopic, System
 from registry.models import topics as read
 from registry.models.topics import COMPARED, Declaration
@@ -14,7 +15,7 @@ from registry.record import labels
 from registry.record.topics import TopicKind
 
 
-def topics(request: HttpRequest) -> HttpResponse:
+def topics(request: PageRequest) -> HttpResponse:
     def found(asked: ListQuery) -> dict[str, Any]:
         return {"page": read.topics_page(asked.filters, cursor=asked.cursor, falling=asked.is_falling)}
 
@@ -27,7 +28,7 @@ def topics(request: HttpRequest) -> HttpResponse:
     return list_pages.answer(request, TOPICS, found=found, menus=menus)
 
 
-def topic(request: HttpRequest, name: str) -> HttpResponse:
+def topic(request: PageRequest, name: str) -> HttpResponse:
     """Show who writes and reads a topic, and how each record describes it, with the differences marked."""
     declared = read.declarations(name)
     feeds = IndexedTopic.objects.living().filter(dead_letter=name).exclude(name__in=("", name))
@@ -50,7 +51,7 @@ def topic(request: HttpRequest, name: str) -> HttpResponse:
     return render(request, "console/catalogue/topic.html", context)
 
 
-def events(request: HttpRequest) -> HttpResponse:
+def events(request: PageRequest) -> HttpResponse:
     def found(asked: ListQuery) -> dict[str, Any]:
         return {"page": read.events_page(asked.filters, cursor=asked.cursor, falling=asked.is_falling)}
 
@@ -62,7 +63,7 @@ def events(request: HttpRequest) -> HttpResponse:
     )
 
 
-def event(request: HttpRequest, type: str) -> HttpResponse:  # noqa: A002 - the field's own name
+def event(request: PageRequest, type: str) -> HttpResponse:  # noqa: A002 - the field's own name
     """Show who publishes and reads an event, and its schema in each record."""
     declared = read.event_declarations(type)
     if not declared:

@@ -4,13 +4,14 @@ from typing import Any
 
 from django.contrib import messages
 from django.db.models import Prefetch
-from django.http import HttpRequest, HttpResponse
+from django.http import HttpResponse
 from django.shortcuts import get_object_or_404, redirect, render
 from django.views.decorators.cache import never_cache
 
 from console.dead_letters.forms import BrokerForm
 from console.forms import put_problems
 from console.people import signed_in
+from console.requests import PageRequest
 from registry import permissions
 from registry.dead_letters import connections
 from registry.dead_letters.connections import Tried
@@ -18,7 +19,7 @@ from registry.errors import Invalid
 from registry.models import Broker, DeadLetterSource, Person
 
 
-def brokers(request: HttpRequest) -> HttpResponse:
+def brokers(request: PageRequest) -> HttpResponse:
     permissions.require_broker_reader(signed_in(request))
     used = DeadLetterSource.objects.select_related("integration").defer("integration__search_text", "sealed_key")
     found = Broker.objects.select_related("environment").prefetch_related(Prefetch("sources", used))
@@ -27,7 +28,7 @@ def brokers(request: HttpRequest) -> HttpResponse:
 
 
 @never_cache
-def edit(request: HttpRequest, key: int = 0) -> HttpResponse:
+def edit(request: PageRequest, key: int = 0) -> HttpResponse:
     """Add or change a broker, or test the connection to a saved one."""
     by = signed_in(request)
     permissions.require_broker_editor(by)
@@ -47,7 +48,7 @@ def edit(request: HttpRequest, key: int = 0) -> HttpResponse:
     return render(request, "console/dead_letters/brokers/edit.html", context, status=status)
 
 
-def _tried(held: Broker, request: HttpRequest, by: Person) -> dict[str, Tried | Invalid]:
+def _tried(held: Broker, request: PageRequest, by: Person) -> dict[str, Tried | Invalid]:
     try:
         return {"tried": connections.tried(held, request.POST.get("place", ""), by=by)}
     except Invalid as refused:

@@ -5,7 +5,7 @@ from dataclasses import dataclass, fields
 from http import HTTPStatus
 
 from django.contrib import messages
-from django.http import Http404, HttpRequest, HttpResponse
+from django.http import Http404, HttpResponse
 from django.shortcuts import redirect, render
 from django.urls import reverse
 from django.views.decorators.cache import never_cache
@@ -16,6 +16,7 @@ from console.dead_letters.letters import readable
 from console.error_pages import status_of
 from console.numbers import number
 from console.people import signed_in
+from console.requests import PageRequest
 from registry.dead_letters import bulk_actions
 from registry.dead_letters.bulk_actions import MAX_AT_ONCE, Seen, Sweep
 from registry.errors import DomainError, Invalid, NotAllowed
@@ -44,7 +45,7 @@ WORDS: Mapping[str, Words] = {
 
 @never_cache
 @require_http_methods(["GET", "HEAD", "POST"])
-def every(request: HttpRequest, source: int) -> HttpResponse:
+def every(request: PageRequest, source: int) -> HttpResponse:
     """GET shows what an action would do to all matching messages. POST applies it to the messages that were shown."""
     by = signed_in(request)
     held = readable(source, by)
@@ -87,7 +88,7 @@ def every(request: HttpRequest, source: int) -> HttpResponse:
     return render(request, "console/dead_letters/all.html", context, status=status)
 
 
-def _swept(request: HttpRequest, planned: Sweep, asked: LetterFilters, by: Person) -> HttpResponse:
+def _swept(request: PageRequest, planned: Sweep, asked: LetterFilters, by: Person) -> HttpResponse:
     """Apply the action and report the number of messages. If some are left, return to the same page. Raises
     DomainError.
     """

@@ -3,12 +3,13 @@
 from datetime import timedelta
 from typing import Any
 
-from django.http import HttpRequest, HttpResponse
+from django.http import HttpResponse
 from django.shortcuts import get_object_or_404, render
 
 from console import charts
 from console.dead_letters.letters import COUNTED_UP_TO, placed
 from console.people import signed_in
+from console.requests import PageRequest
 from registry import permissions
 from registry.dead_letters import actions, trends
 from registry.dead_letters.advice import advise
@@ -22,7 +23,7 @@ BEFORE = timedelta(days=1)
 MAX_CHANGES = 5
 
 
-def cause(request: HttpRequest, source: int, group: int) -> HttpResponse:
+def cause(request: PageRequest, source: int, group: int) -> HttpResponse:
     by, held = signed_in(request), get_object_or_404(placed(), pk=source)
     groups: Any = DeadLetterGroup.objects.filter(source=held)
     found = get_object_or_404(groups.annotate(opened=counted(undecided("group"), up_to=COUNTED_UP_TO)), pk=group)

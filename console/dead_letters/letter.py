@@ -8,7 +8,7 @@ from typing import Any
 
 from django.contrib import messages
 from django.db.models import Q
-from django.http import HttpRequest, HttpResponse, QueryDict
+from django.http import HttpResponse, QueryDict
 from django.shortcuts import get_object_or_404, redirect, render
 from django.views.decorators.cache import never_cache
 from django.views.decorators.http import require_http_methods
@@ -20,6 +20,7 @@ from console.dead_letters.letters import ACTS
 from console.error_pages import problems_of, status_of
 from console.numbers import number
 from console.people import signed_in
+from console.requests import PageRequest
 from registry import permissions
 from registry.dead_letters import actions, edits, sources
 from registry.dead_letters.edits import EditedMeanwhile, Start
@@ -68,7 +69,7 @@ BLANK = FormRow("", "", is_new=True)
 
 @never_cache
 @require_http_methods(["GET", "HEAD", "POST"])
-def letter(request: HttpRequest, letter: int) -> HttpResponse:
+def letter(request: PageRequest, letter: int) -> HttpResponse:
     """Show one message without its hidden values, and the available actions."""
     by = signed_in(request)
     held = get_object_or_404(
@@ -99,7 +100,7 @@ def letter(request: HttpRequest, letter: int) -> HttpResponse:
 
 @never_cache
 @require_http_methods(["GET", "HEAD", "POST"])
-def edit(request: HttpRequest, letter: int) -> HttpResponse:
+def edit(request: PageRequest, letter: int) -> HttpResponse:
     """Edit the content to be redriven, starting from the previous edit or from the original message."""
     by = signed_in(request)
     held = get_object_or_404(DeadLetter.objects.select_related("source__integration__in_force"), pk=letter)
@@ -112,7 +113,7 @@ def edit(request: HttpRequest, letter: int) -> HttpResponse:
     return render(request, EDIT, _form(held, start, seen=start.newest.pk if start.newest else edits.ORIGINAL))
 
 
-def _edited(request: HttpRequest, held: DeadLetter, by: Person) -> HttpResponse:
+def _edited(request: PageRequest, held: DeadLetter, by: Person) -> HttpResponse:
     """Save the edit. If it is refused, show the form again with the typed values and the problems."""
     posted, headers, body = request.POST, _typed_headers(request.POST), request.POST.get("body")
     base, seen = (number(posted.get(name, "")) or edits.ORIGINAL for name in ("base", "seen"))
@@ -141,7 +142,7 @@ def _edited(request: HttpRequest, held: DeadLetter, by: Person) -> HttpResponse:
 
 
 @never_cache
-def raw(request: HttpRequest, letter: int) -> HttpResponse:
+def raw(request: PageRequest, letter: int) -> HttpResponse:
     """Download the original body, if none of it is hidden."""
     by = signed_in(request)
     held = get_object_or_404(
@@ -159,7 +160,7 @@ def _file(held: DeadLetter, body: bytes) -> HttpResponse:
     return HttpResponse(body, content_type="application/octet-stream", headers=headers)
 
 
-def _acted(request: HttpRequest, held: DeadLetter, by: Person) -> HttpResponse:
+def _acted(request: PageRequest, held: DeadLetter, by: Person) -> HttpResponse:
     """Apply the requested action to one message. Raises DomainError."""
     posted, act = request.POST, request.POST.get("act", "")
     why = posted.get("why", "")

@@ -8,7 +8,7 @@ from typing import Any
 from django.contrib import messages
 from django.db.models import OuterRef, Subquery
 from django.db.models.functions import Coalesce
-from django.http import HttpRequest, HttpResponse
+from django.http import HttpResponse
 from django.http.response import HttpResponseBase
 from django.shortcuts import get_object_or_404, redirect, render
 from django.urls import reverse
@@ -23,6 +23,7 @@ from console.error_pages import problems_of, status_of
 from console.listings import MAX_CURSOR_LENGTH, plain
 from console.numbers import number
 from console.people import signed_in
+from console.requests import PageRequest
 from registry import permissions
 from registry.dead_letters import actions, edits, guarantees, reading_modes, trends
 from registry.dead_letters.redrives.route import Clause, Route, route_of
@@ -53,7 +54,7 @@ ACTS: Mapping[str, tuple[str, Act]] = {
 }
 
 
-def dead_letters(request: HttpRequest) -> HttpResponse:
+def dead_letters(request: PageRequest) -> HttpResponse:
     """List all sources, those with the oldest messages first."""
     signed_in(request)
     found = placed().annotate(opened=counted(undecided("source"), up_to=COUNTED_UP_TO))
@@ -68,7 +69,7 @@ def dead_letters(request: HttpRequest) -> HttpResponse:
     return render(request, "console/dead_letters/sources.html", context)
 
 
-def source(request: HttpRequest, source: int) -> HttpResponse:
+def source(request: PageRequest, source: int) -> HttpResponse:
     """Show one source: how it is read, its number of messages, their causes, and its redrives."""
     by, held = signed_in(request), get_object_or_404(placed(), pk=source)
     cursor = plain(request.GET.get("cursor", ""), max_length=MAX_CURSOR_LENGTH)
@@ -102,7 +103,7 @@ def source(request: HttpRequest, source: int) -> HttpResponse:
 
 @never_cache
 @require_http_methods(["GET", "HEAD", "POST"])
-def found(request: HttpRequest, source: int) -> HttpResponse:
+def found(request: PageRequest, source: int) -> HttpResponse:
     """List the matching messages of a source, with the actions for selected ones."""
     by = signed_in(request)
     held = readable(source, by)
@@ -137,7 +138,7 @@ def found(request: HttpRequest, source: int) -> HttpResponse:
     return render(request, LIST, context, status=status_of(refused) if refused else HTTPStatus.OK)
 
 
-def export(request: HttpRequest, source: int, format: str) -> HttpResponseBase:  # noqa: A002 - the address's word
+def export(request: PageRequest, source: int, format: str) -> HttpResponseBase:  # noqa: A002 - the address's word
     """Export the matching messages as a file."""
     by = signed_in(request)
     held = readable(source, by)
@@ -194,11 +195,11 @@ def _page(
         return Page([]), refused.problems
 
 
-def _marked(request: HttpRequest) -> list[int]:
+def _marked(request: PageRequest) -> list[int]:
     return [key for each in request.POST.getlist("letter") if (key := number(each))]
 
 
-def _act(request: HttpRequest, held: DeadLetterSource, by: Person, *, back: str) -> HttpResponse:
+def _act(request: PageRequest, held: DeadLetterSource, by: Person, *, back: str) -> HttpResponse:
     """Apply the requested action to the selected messages and report their number. Raises DomainError."""
     keys, why = _marked(request), request.POST.get("why", "")
     act = request.POST.get("act", "")

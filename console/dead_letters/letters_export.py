@@ -3,9 +3,9 @@
 from datetime import datetime
 
 from django.db.models import QuerySet
-from django.http import HttpRequest
 from django.http.response import HttpResponseBase
 
+from console.requests import PageRequest
 from console.sheets import Row, writer_of
 from registry import streaming
 from registry.models import DeadLetter
@@ -16,7 +16,7 @@ LETTER_COLUMNS = (
 )
 
 
-def letters(request: HttpRequest, found: QuerySet[DeadLetter], format: str) -> HttpResponseBase:  # noqa: A002
+def letters(request: PageRequest, found: QuerySet[DeadLetter], format: str) -> HttpResponseBase:  # noqa: A002
     """Export dead letters as CSV or JSON, without their content."""
     write = writer_of(request, format, "dead letters")
     rows = found.order_by("-died_at", "-id").values(*LETTER_COLUMNS)

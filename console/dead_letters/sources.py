@@ -4,7 +4,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 
 from django.contrib import messages
-from django.http import HttpRequest, HttpResponse, QueryDict
+from django.http import HttpResponse, QueryDict
 from django.shortcuts import get_object_or_404, redirect, render
 from django.views.decorators.cache import never_cache
 from django.views.decorators.http import require_http_methods
@@ -15,6 +15,7 @@ from console.error_pages import sentences, status_of
 from console.forms import put_problems
 from console.numbers import number
 from console.people import signed_in
+from console.requests import PageRequest
 from registry import permissions
 from registry.dead_letters import designs, failure_headers, guarantees, reading_modes
 from registry.dead_letters import sources as keeping
@@ -40,7 +41,7 @@ class Way:
     is_agreed: bool
 
 
-def sources(request: HttpRequest, slug: str) -> HttpResponse:
+def sources(request: PageRequest, slug: str) -> HttpResponse:
     """List the integration's sources, and those that its design proposes."""
     by, integration = signed_in(request), subject.find(slug)
     found = DeadLetterSource.objects.filter(integration=integration).select_related("broker__environment")
@@ -55,7 +56,7 @@ def sources(request: HttpRequest, slug: str) -> HttpResponse:
 
 @never_cache
 @require_http_methods(["GET", "HEAD", "POST"])
-def new(request: HttpRequest, slug: str) -> HttpResponse:
+def new(request: PageRequest, slug: str) -> HttpResponse:
     """Define where a topic's failed messages are stored. They are only counted until another mode is agreed."""
     by, integration = signed_in(request), subject.find(slug)
     permissions.require_source_keeper(by, integration)
@@ -80,7 +81,7 @@ def new(request: HttpRequest, slug: str) -> HttpResponse:
 
 @never_cache
 @require_http_methods(["GET", "HEAD", "POST"])
-def keep(request: HttpRequest, source: int) -> HttpResponse:
+def keep(request: PageRequest, source: int) -> HttpResponse:
     """Change how a source is read, which needs consent, and how its messages are stored."""
     by = signed_in(request)
     found = DeadLetterSource.objects.select_related("broker__environment", "consented_by")

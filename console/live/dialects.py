@@ -4,12 +4,13 @@ import json
 from dataclasses import dataclass
 from typing import Any
 
-from django.http import Http404, HttpRequest, HttpResponse
+from django.http import Http404, HttpResponse
 from django.shortcuts import get_object_or_404, render
 
 from console import subject
 from console.live import library_settings
 from console.people import signed_in
+from console.requests import PageRequest
 from registry.dialects import DIALECTS, Dialect, find
 from registry.live.document import compile_settings
 from registry.models import Environment, Integration, Release
@@ -27,7 +28,7 @@ class ChosenSettings:
     """A description of where the settings come from."""
 
 
-def readings(request: HttpRequest, slug: str) -> HttpResponse:
+def readings(request: PageRequest, slug: str) -> HttpResponse:
     """Show a summary for every library."""
     integration = subject.find(slug)
     asked = _asked(request, integration)
@@ -37,7 +38,7 @@ def readings(request: HttpRequest, slug: str) -> HttpResponse:
     return render(request, "console/live/dialects/every.html", context)
 
 
-def reading(request: HttpRequest, slug: str, name: str) -> HttpResponse:
+def reading(request: PageRequest, slug: str, name: str) -> HttpResponse:
     """Show the configuration file for one library, and the settings that it handles differently."""
     integration = subject.find(slug)
     asked, chosen = _asked(request, integration), _dialect(name)
@@ -52,7 +53,7 @@ def reading(request: HttpRequest, slug: str, name: str) -> HttpResponse:
     return render(request, "console/live/dialects/one.html", context)
 
 
-def file(request: HttpRequest, slug: str, name: str) -> HttpResponse:
+def file(request: PageRequest, slug: str, name: str) -> HttpResponse:
     """Download the configuration file."""
     integration = subject.find(slug)
     asked, chosen = _asked(request, integration), _dialect(name)
@@ -67,7 +68,7 @@ def file(request: HttpRequest, slug: str, name: str) -> HttpResponse:
     )
 
 
-def _head(request: HttpRequest, integration: Integration, asked: ChosenSettings | None) -> dict[str, Any]:
+def _head(request: PageRequest, integration: Integration, asked: ChosenSettings | None) -> dict[str, Any]:
     return subject.head(integration, by=signed_in(request), tab="live") | {
         "asked": asked,
         "dialects": DIALECTS,
@@ -83,7 +84,7 @@ def _dialect(name: str) -> Dialect:
     return found
 
 
-def _asked(request: HttpRequest, integration: Integration) -> ChosenSettings | None:
+def _asked(request: PageRequest, integration: Integration) -> ChosenSettings | None:
     """Return the served settings, or those of a revision if one is named or nothing is served. None if there is no
     environment.
     """

@@ -5,7 +5,7 @@ from http import HTTPStatus
 from typing import Any
 
 from django.contrib import messages
-from django.http import Http404, HttpRequest, HttpResponse, QueryDict
+from django.http import Http404, HttpResponse, QueryDict
 from django.shortcuts import get_object_or_404, redirect, render
 from django.urls import reverse
 from django.views.decorators.http import require_http_methods
@@ -19,6 +19,7 @@ from console.listings import plain
 from console.live.release_comparison import difference
 from console.numbers import number
 from console.people import signed_in
+from console.requests import PageRequest
 from registry import permissions
 from registry.errors import DomainError
 from registry.live.overrides import FIELDS, inside
@@ -70,7 +71,7 @@ class Group:
 
 
 @require_http_methods(["GET", "HEAD", "POST"])
-def begin(request: HttpRequest, slug: str) -> HttpResponse:
+def begin(request: PageRequest, slug: str) -> HttpResponse:
     """Start an override. Empty fields keep the value of the design."""
     by, integration = signed_in(request), subject.find(slug)
     permissions.require_overrider(by)
@@ -123,7 +124,7 @@ def begin(request: HttpRequest, slug: str) -> HttpResponse:
 
 
 @require_http_methods(["GET", "HEAD", "POST"])
-def override(request: HttpRequest, slug: str, key: int) -> HttpResponse:
+def override(request: PageRequest, slug: str, key: int) -> HttpResponse:
     """Show what an override changes, who started it and why. It can be ended and reviewed here."""
     by, integration = signed_in(request), subject.find(slug)
     people = ("begun_by", "ended_by", "reviewed_by", "environment")

@@ -5,7 +5,7 @@ from http import HTTPStatus
 from typing import Any
 
 from django.contrib import messages
-from django.http import Http404, HttpRequest, HttpResponse
+from django.http import Http404, HttpResponse
 from django.shortcuts import get_object_or_404, redirect, render
 from django.urls import reverse
 from django.views.decorators.http import require_http_methods, require_POST
@@ -16,6 +16,7 @@ from console.listings import MAX_CURSOR_LENGTH, plain
 from console.live.release_comparison import Difference, difference
 from console.numbers import number
 from console.people import signed_in
+from console.requests import PageRequest
 from registry import permissions
 from registry.errors import DomainError, Invalid
 from registry.models import Environment, Integration, Release, Revision, ScheduledRelease, keyset
@@ -35,7 +36,7 @@ PLAN_FIELDS = (
 ASKS = require_http_methods(["GET", "HEAD", "POST"])
 
 
-def history(request: HttpRequest, slug: str) -> HttpResponse:
+def history(request: PageRequest, slug: str) -> HttpResponse:
     """List all releases in one environment or in all, newest first."""
     integration = subject.find(slug)
     chosen = plain(request.GET.get("environment", ""))
@@ -60,7 +61,7 @@ def history(request: HttpRequest, slug: str) -> HttpResponse:
     return render(request, "console/live/releases.html", context)
 
 
-def diff(request: HttpRequest, slug: str) -> HttpResponse:
+def diff(request: PageRequest, slug: str) -> HttpResponse:
     """Show the differences between two releases in one environment."""
     integration = subject.find(slug)
     environment = _environment(request.GET.get("environment", ""))
@@ -82,7 +83,7 @@ def diff(request: HttpRequest, slug: str) -> HttpResponse:
 
 
 @ASKS
-def release(request: HttpRequest, slug: str) -> HttpResponse:
+def release(request: PageRequest, slug: str) -> HttpResponse:
     """Release an approved revision in an environment, now or at a scheduled time, or promote it from another
     environment.
     """
@@ -123,7 +124,7 @@ def release(request: HttpRequest, slug: str) -> HttpResponse:
 
 
 def _released(
-    request: HttpRequest, integration: Integration, environment: Environment, revision: Revision, by: Any
+    request: PageRequest, integration: Integration, environment: Environment, revision: Revision, by: Any
 ) -> HttpResponse:
     reason, seen = request.POST.get("reason", ""), number(request.POST.get("seen", ""))
     if request.POST.get("when") == "gradually":
@@ -145,7 +146,7 @@ def _released(
 
 
 @ASKS
-def roll_back(request: HttpRequest, slug: str) -> HttpResponse:
+def roll_back(request: PageRequest, slug: str) -> HttpResponse:
     """Release older settings again, after showing the differences and asking for a reason."""
     integration = subject.find(slug)
     environment = _environment(request.GET.get("environment", ""))
@@ -179,7 +180,7 @@ def roll_back(request: HttpRequest, slug: str) -> HttpResponse:
 
 
 @require_POST
-def cancel(request: HttpRequest, slug: str, key: int) -> HttpResponse:
+def cancel(request: PageRequest, slug: str, key: int) -> HttpResponse:
     """Cancel a scheduled release."""
     scheduled = get_object_or_404(
         ScheduledRelease.objects.select_related("integration", "environment", "revision"),

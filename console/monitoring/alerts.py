@@ -1,15 +1,16 @@
 """The alerts of all integrations: those that are firing, and the earlier ones."""
 
-from django.http import HttpRequest, HttpResponse
+from django.http import HttpResponse
 from django.shortcuts import render
 
 from console.listings import MAX_CURSOR_LENGTH, plain
+from console.requests import PageRequest
 from registry.models import Alert, keyset
 
 MAX_FIRING = 200
 
 
-def alerts(request: HttpRequest) -> HttpResponse:
+def alerts(request: PageRequest) -> HttpResponse:
     """List what is firing, with the longest first, and then what ended, with the newest first."""
     found = Alert.objects.select_related("integration", "environment")
     firing = list(found.firing().order_by("started_at", "id")[: MAX_FIRING + 1])

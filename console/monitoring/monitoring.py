@@ -3,11 +3,12 @@
 from dataclasses import dataclass
 from typing import Any
 
-from django.http import HttpRequest, HttpResponse
+from django.http import HttpResponse
 from django.shortcuts import render
 
 from console import subject
 from console.people import signed_in
+from console.requests import PageRequest
 from registry import permissions
 from registry.models import Environment, Integration
 from registry.monitoring import RENDERINGS, Subject
@@ -40,7 +41,7 @@ class Line:
     """The percentage of the error budget that is left."""
 
 
-def monitoring(request: HttpRequest, slug: str) -> HttpResponse:
+def monitoring(request: PageRequest, slug: str) -> HttpResponse:
     """Show what is known about the version in force in each environment."""
     by, integration = signed_in(request), subject.find(slug)
     context = subject.head(integration, by=by, tab="monitoring")

@@ -3,7 +3,7 @@
 from http import HTTPStatus
 
 from django.contrib import messages
-from django.http import Http404, HttpRequest, HttpResponse
+from django.http import Http404, HttpResponse
 from django.shortcuts import redirect, render
 from django.urls import reverse
 from django.views.decorators.http import require_http_methods
@@ -11,6 +11,7 @@ from django.views.decorators.http import require_http_methods
 from console import subject
 from console.error_pages import problems_of, status_of
 from console.people import signed_in
+from console.requests import PageRequest
 from registry import permissions
 from registry.errors import DomainError
 from registry.record.findings import Problem
@@ -49,7 +50,7 @@ HELP = {
 
 
 @require_http_methods(["GET", "HEAD", "POST"])
-def edit(request: HttpRequest, slug: str, environment: str, contract: str) -> HttpResponse:
+def edit(request: PageRequest, slug: str, environment: str, contract: str) -> HttpResponse:
     """Start the check of a contract in one environment, change what it requests, or stop it."""
     by, integration = signed_in(request), subject.find(slug)
     permissions.require_check_keeper(by, integration)

@@ -1,7 +1,7 @@
 """Webhooks, which only administrators can change, with their events and deliveries."""
 
 from django.contrib import messages
-from django.http import HttpRequest, HttpResponse
+from django.http import HttpResponse
 from django.shortcuts import get_object_or_404, redirect, render
 from django.views.decorators.cache import never_cache
 from django.views.decorators.http import require_POST
@@ -9,6 +9,7 @@ from django.views.decorators.http import require_POST
 from console.forms import put_problems
 from console.notifications.forms import WebhookForm
 from console.people import signed_in
+from console.requests import PageRequest
 from registry import permissions
 from registry.errors import Invalid
 from registry.models import Delivery, Webhook, keyset
@@ -16,7 +17,7 @@ from registry.services.audit.announcements import KINDS
 from registry.services.notifications import webhooks as keeping
 
 
-def webhooks(request: HttpRequest) -> HttpResponse:
+def webhooks(request: PageRequest) -> HttpResponse:
     permissions.require_webhook_editor(signed_in(request))
     return render(
         request, "console/notifications/webhooks/list.html", {"webhooks": Webhook.objects.select_related("created_by")}
@@ -24,7 +25,7 @@ def webhooks(request: HttpRequest) -> HttpResponse:
 
 
 @never_cache
-def edit(request: HttpRequest, key: int = 0) -> HttpResponse:
+def edit(request: PageRequest, key: int = 0) -> HttpResponse:
     """Create a webhook and show its secret once, or change an existing webhook."""
     permissions.require_webhook_editor(signed_in(request))
     held = get_object_or_404(Webhook, pk=key) if key else None
@@ -43,7 +44,7 @@ def edit(request: HttpRequest, key: int = 0) -> HttpResponse:
     return render(request, "console/notifications/webhooks/edit.html", context, status=422 if form.errors else 200)
 
 
-def webhook(request: HttpRequest, key: int) -> HttpResponse:
+def webhook(request: PageRequest, key: int) -> HttpResponse:
     """Show a webhook with its deliveries, newest first."""
     permissions.require_webhook_editor(signed_in(request))
     return _page(request, get_object_or_404(Webhook.objects.select_related("created_by"), pk=key), {})
@@ -51,14 +52,14 @@ def webhook(request: HttpRequest, key: int) -> HttpResponse:
 
 @never_cache
 @require_POST
-def new_secret(request: HttpRequest, key: int) -> HttpResponse:
+def new_secret(request: PageRequest, key: int) -> HttpResponse:
     """Replace the secret, and show the new one once."""
     permissions.require_webhook_editor(signed_in(request))
     held, secret = keeping.replace_secret(get_object_or_404(Webhook, pk=key), by=signed_in(request))
     return _page(request, held, {"secret": secret})
 
 
-def delivery(request: HttpRequest, key: int) -> HttpResponse:
+def delivery(request: PageRequest, key: int) -> HttpResponse:
     """Show a delivery with the result of each attempt. A POST request sends it again."""
     permissions.require_webhook_editor(signed_in(request))
     found = get_object_or_404(Delivery.objects.select_related("webhook").prefetch_related("tries"), pk=key)
@@ -71,7 +72,7 @@ def delivery(request: HttpRequest, key: int) -> HttpResponse:
     )
 
 
-def _page(request: HttpRequest, held: Webhook, more: dict[str, str]) -> HttpResponse:
+def _page(request: PageRequest, held: Webhook, more: dict[str, str]) -> HttpResponse:
     found = Delivery.objects.filter(webhook=held).defer("body")
     context = {
         "webhook": held,

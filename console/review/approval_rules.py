@@ -1,11 +1,12 @@
 """The rules for how many signatures a review needs. All users can read them; administrators can change them."""
 
 from django.contrib import messages
-from django.http import HttpRequest, HttpResponse
+from django.http import HttpResponse
 from django.shortcuts import get_object_or_404, redirect, render
 
 from console.forms import put_problems
 from console.people import signed_in
+from console.requests import PageRequest
 from console.review.forms import ApprovalRuleForm
 from registry import permissions
 from registry.errors import Invalid
@@ -13,7 +14,7 @@ from registry.models import ALL_FIVE, ApprovalRule, Role
 from registry.services.review import approvals
 
 
-def rules(request: HttpRequest) -> HttpResponse:
+def rules(request: PageRequest) -> HttpResponse:
     """List the rules by weight, highest first, and the requirement that applies if no rule matches."""
     context = {
         "rules": [(each, _wanted(each.minimums)) for each in ApprovalRule.objects.all()],
@@ -23,7 +24,7 @@ def rules(request: HttpRequest) -> HttpResponse:
     return render(request, "console/review/approval_rules.html", context)
 
 
-def edit(request: HttpRequest, key: int = 0) -> HttpResponse:
+def edit(request: PageRequest, key: int = 0) -> HttpResponse:
     """Create or change a rule."""
     by = signed_in(request)
     permissions.require_approval_rule_editor(by)

@@ -5,7 +5,7 @@ from dataclasses import dataclass
 from typing import Any
 
 from django.contrib import messages
-from django.http import Http404, HttpRequest, HttpResponse
+from django.http import Http404, HttpResponse
 from django.shortcuts import redirect, render
 from django.urls import reverse
 from django.utils.http import urlencode
@@ -16,6 +16,7 @@ from console.authoring import progress
 from console.authoring.editor import desk, no_draft
 from console.comparison import Comparison, compared
 from console.people import signed_in
+from console.requests import PageRequest
 from console.review import discussion
 from registry import permissions, scoping
 from registry.errors import DomainError, Invalid, NotAllowed, Stale
@@ -42,7 +43,7 @@ from registry.services.signers import Signers, signed_names, signers
 
 
 @require_http_methods(["GET", "HEAD", "POST"])
-def submit(request: HttpRequest, slug: str) -> HttpResponse:
+def submit(request: PageRequest, slug: str) -> HttpResponse:
     """Show the changes, findings and signers of a draft, and submit it for review."""
     integration, draft = desk(request, slug)
     if draft is None or not draft.may_change:
@@ -88,7 +89,7 @@ class Question:
 
 
 def _submit_page(
-    request: HttpRequest,
+    request: PageRequest,
     integration: Integration,
     draft: Revision,
     problems: list[Problem] | None = None,
@@ -124,7 +125,7 @@ def _submit_page(
 
 
 def _question(
-    request: HttpRequest, integration: Integration, finding: Finding, problems: Mapping[str, Problem]
+    request: PageRequest, integration: Integration, finding: Finding, problems: Mapping[str, Problem]
 ) -> Question:
     url = progress.field_url(integration, finding.path)
     return Question(finding, url, request.POST.get(f"why:{finding.key}", ""), problems.get(finding.key))
@@ -176,7 +177,7 @@ class Seat:
 
 
 @require_http_methods(["GET", "HEAD", "POST"])
-def review(request: HttpRequest, slug: str) -> HttpResponse:
+def review(request: PageRequest, slug: str) -> HttpResponse:
     """Show the open review, or the latest one, or the one for `?version=`."""
     integration = subject.find(slug)
     rounds = list(rounds_of(integration))
@@ -203,7 +204,7 @@ def _shown(rounds: list[Review], version: str, number: str) -> Review:
     raise Http404(f"no review of version {version}")
 
 
-def _ended(request: HttpRequest, integration: Integration, rounds: list[Review], shown: Review) -> HttpResponse:
+def _ended(request: PageRequest, integration: Integration, rounds: list[Review], shown: Review) -> HttpResponse:
     """Request changes or withdraw the review. The form names the round that it applies to."""
     by, act, words = signed_in(request), request.POST.get("act", ""), request.POST.get("words", "")
     about = next((each for each in rounds if str(each.pk) == request.POST.get("review")), None)
@@ -228,7 +229,7 @@ def _ended(request: HttpRequest, integration: Integration, rounds: list[Review],
 
 
 def _review_page(
-    request: HttpRequest,
+    request: PageRequest,
     integration: Integration,
     rounds: list[Review],
     shown: Review,
@@ -342,16 +343,16 @@ def _next_to_sign(by: Person, shown: Review) -> Review | None:
     return Review.objects.waiting_for(by).exclude(pk=shown.pk).first()
 
 
-def _since_seen(request: HttpRequest, seen: Visit | None) -> bool:
+def _since_seen(request: PageRequest, seen: Visit | None) -> bool:
     return seen is not None and request.GET.get("since") == "seen"
 
 
-def _compared(request: HttpRequest, base: Revision | None, seen: Visit | None) -> Revision | Review | None:
+def _compared(request: PageRequest, base: Revision | None, seen: Visit | None) -> Revision | Review | None:
     """Return what to compare with: the revision that this one is based on, or the version that this user saw last."""
     return seen.review if seen is not None and _since_seen(request, seen) else base
 
 
-def refused_page(request: HttpRequest, slug: str, notice: str, *, thread: int = 0) -> HttpResponse:
+def refused_page(request: PageRequest, slug: str, notice: str, *, thread: int = 0) -> HttpResponse:
     """Show the review page with an error message, keeping what the user typed."""
     integration = subject.find(slug)
     rounds = list(rounds_of(integration))

@@ -4,7 +4,7 @@ from typing import Any
 
 from django.conf import settings
 from django.contrib import messages
-from django.http import Http404, HttpRequest, HttpResponse
+from django.http import Http404, HttpResponse
 from django.shortcuts import redirect, render
 from django.urls import reverse
 from django.views.decorators.http import require_http_methods
@@ -13,6 +13,7 @@ from console import subject
 from console.accounts import single_sign_on
 from console.comparison import compared
 from console.people import signed_in
+from console.requests import PageRequest
 from console.review.review import judge_review, last_signature, rounds_of
 from registry import permissions
 from registry.errors import Conflict, NotAllowed
@@ -23,18 +24,18 @@ from registry.services.review import reviews
 
 
 @require_http_methods(["GET", "HEAD", "POST"])
-def sign(request: HttpRequest, slug: str, role: str) -> HttpResponse:
+def sign(request: PageRequest, slug: str, role: str) -> HttpResponse:
     """Show the effect of a signature, and sign after the user has entered the password."""
     return _answer(request, slug, role, carried=False)
 
 
 @require_http_methods(["GET", "HEAD", "POST"])
-def carry(request: HttpRequest, slug: str, role: str) -> HttpResponse:
+def carry(request: PageRequest, slug: str, role: str) -> HttpResponse:
     """Do the same for a signature that is carried over from an earlier round."""
     return _answer(request, slug, role, carried=True)
 
 
-def _answer(request: HttpRequest, slug: str, role: str, *, carried: bool) -> HttpResponse:
+def _answer(request: PageRequest, slug: str, role: str, *, carried: bool) -> HttpResponse:
     if role not in Role.values:
         raise Http404(role)
     integration = subject.find(slug)
@@ -80,7 +81,7 @@ def _own(shown: Review, role: str, by: Person) -> SignOff | None:
 
 
 def _signed(
-    request: HttpRequest,
+    request: PageRequest,
     integration: Integration,
     shown: Review,
     offer: RoleOffer,
@@ -115,7 +116,7 @@ def _signed(
 
 
 def _page(
-    request: HttpRequest,
+    request: PageRequest,
     integration: Integration,
     shown: Review,
     offer: RoleOffer,
@@ -147,7 +148,7 @@ def _page(
 
 
 def _outcome(
-    request: HttpRequest,
+    request: PageRequest,
     integration: Integration,
     shown: Review,
     seen: str,

@@ -5,7 +5,7 @@ page.
 from collections.abc import Callable
 
 from django.contrib import messages
-from django.http import HttpRequest, HttpResponse
+from django.http import HttpResponse
 from django.shortcuts import get_object_or_404, redirect
 from django.urls import reverse
 from django.views.decorators.http import require_POST
@@ -13,6 +13,7 @@ from django.views.decorators.http import require_POST
 from console import subject
 from console.numbers import number
 from console.people import signed_in
+from console.requests import PageRequest
 from console.review import discussion
 from console.review.review import refused_page
 from registry.errors import DomainError
@@ -22,7 +23,7 @@ from registry.services.review import pending, threads, viewed
 
 
 @require_POST
-def begin(request: HttpRequest, slug: str) -> HttpResponse:
+def begin(request: PageRequest, slug: str) -> HttpResponse:
     """Start a thread on the newest revision, with a comment, a proposed value, or both."""
     integration = subject.find(slug)
     revision = integration.current
@@ -49,7 +50,7 @@ def begin(request: HttpRequest, slug: str) -> HttpResponse:
 
 
 @require_POST
-def comments(request: HttpRequest, slug: str) -> HttpResponse:
+def comments(request: PageRequest, slug: str) -> HttpResponse:
     """Send the collected comments, or delete one of them."""
     integration, by = subject.find(slug), signed_in(request)
     revision = integration.current
@@ -69,7 +70,7 @@ def comments(request: HttpRequest, slug: str) -> HttpResponse:
 
 
 @require_POST
-def mark_viewed(request: HttpRequest, slug: str) -> HttpResponse:
+def mark_viewed(request: PageRequest, slug: str) -> HttpResponse:
     """Mark a section of the open review as viewed or not viewed."""
     integration = subject.find(slug)
     key = request.POST.get("review", "")
@@ -80,7 +81,7 @@ def mark_viewed(request: HttpRequest, slug: str) -> HttpResponse:
 
 
 @require_POST
-def thread(request: HttpRequest, slug: str, key: int) -> HttpResponse:
+def thread(request: PageRequest, slug: str, key: int) -> HttpResponse:
     """Reply to a thread or resolve it."""
     held = get_object_or_404(Thread.objects.select_related("revision"), pk=key, revision__integration__slug=slug)
     by = signed_in(request)
@@ -97,7 +98,7 @@ def thread(request: HttpRequest, slug: str, key: int) -> HttpResponse:
 
 
 @require_POST
-def proposal(request: HttpRequest, slug: str, key: int) -> HttpResponse:
+def proposal(request: PageRequest, slug: str, key: int) -> HttpResponse:
     """Accept or decline a proposed value."""
     found = Comment.objects.select_related("thread", "by")
     held = get_object_or_404(found, pk=key, thread__revision__integration__slug=slug)

@@ -1,18 +1,19 @@
 """Verifies hashes, and downloads the evidence for a review."""
 
-from django.http import Http404, HttpRequest, HttpResponse
+from django.http import Http404, HttpResponse
 from django.shortcuts import redirect, render
 
 from console import subject
 from console.numbers import number
 from console.people import signed_in
+from console.requests import PageRequest
 from registry import permissions, signing
 from registry.models import Review
 from registry.services.review import evidence as bundles
 from registry.services.review import verification
 
 
-def verify(request: HttpRequest, digest: str = "") -> HttpResponse:
+def verify(request: PageRequest, digest: str = "") -> HttpResponse:
     """Look up a content hash, a release hash or an ETag, show who signed it, and verify the content."""
     typed = digest or request.GET.get("hash", "").replace("\x00", "").strip()
     found = verification.hash_in(typed)
@@ -24,7 +25,7 @@ def verify(request: HttpRequest, digest: str = "") -> HttpResponse:
     return render(request, "console/review/verify.html", context, status=404 if typed and not known else 200)
 
 
-def evidence(request: HttpRequest, slug: str) -> HttpResponse:
+def evidence(request: PageRequest, slug: str) -> HttpResponse:
     """Download the evidence for the round in `?review=`, or else for the newest."""
     integration = subject.find(slug)
     permissions.require_log_reader(signed_in(request))

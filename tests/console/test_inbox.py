@@ -186,4 +186,4 @@ def test_a_review_names_its_author_who_sees_how_many_have_signed(review, sign, a
     [task] = home(cora).context["tasks"]
     assert ann.name in task.text
     [waiting] = home(ann).context["submitted"].rows
-    assert (waiting.slug, waiting.version, waiting.signed, waiting.wanted) == ("orders-to-payments", "0.1", 2, 5)
+    assert (waiting.slug, waiting.version, waiting.signed, waiting.required) == ("orders-to-payments", "0.1", 2, 5)
