@@ -13,7 +13,7 @@ from rest_framework.request import Request
 
 from api.problems import Refused
 from registry.definitions.files import find_codec
-from registry.record.characters import escaped, is_plain
+from registry.record.characters import escape_hidden, is_plain
 from registry.record.findings import InvalidRecord, Problem
 from registry.untrusted import parse_untrusted
 
@@ -93,7 +93,7 @@ class VisibleJson(JSONRenderer):
 
     def render(self, data: Any, *about: Any, **more: Any) -> bytes:
         written: bytes = super().render(data, *about, **more)
-        return written if written.isascii() else escaped(written.decode()).encode()
+        return written if written.isascii() else escape_hidden(written.decode()).encode()
 
 
 class YamlRenderer(BaseRenderer):
@@ -104,7 +104,7 @@ class YamlRenderer(BaseRenderer):
     charset = "utf-8"
 
     def render(self, data: Any, accepted_media_type: str | None = None, renderer_context: Any = None) -> bytes:
-        return escaped(yaml.dump(data, Dumper=_Dumper, sort_keys=False, allow_unicode=True, width=100)).encode()
+        return escape_hidden(yaml.dump(data, Dumper=_Dumper, sort_keys=False, allow_unicode=True, width=100)).encode()
 
 
 class _Dumper(yaml.SafeDumper):

@@ -9,7 +9,7 @@ from django.utils.safestring import SafeString, mark_safe
 from django.utils.timesince import timesince
 
 from registry.dead_letters.trends import DAY, LEVEL_HOURS, Level, Trend
-from registry.quantities.plurals import counted
+from registry.quantities.plurals import format_count
 from registry.services.live.board import Traffic
 
 STEP, BAR, HEIGHT = 4, 3, 40
@@ -33,7 +33,7 @@ def depths(levels: Sequence[Level]) -> SafeString | str:
         return ""
     most = max(each.most for each in levels)
     words = f"{levels[-1].most:,} when last counted; at most {most:,} in three days"
-    bars = (_level(each, each.most / most, counted(each.most, "message")) for each in levels if each.most)
+    bars = (_level(each, each.most / most, format_count(each.most, "message")) for each in levels if each.most)
     return _with_axes(_drawn(words, LEVEL_HOURS, bars), top=f"{most:,}", start="3 days ago")
 
 
@@ -89,13 +89,13 @@ def _bars(traffic: Traffic, busiest: int) -> Iterator[Bar]:
         for css, count in (("calls", minute["calls"]), ("failures", min(minute["failures"], minute["calls"]))):
             if count:
                 when = _ago(len(traffic.minutes) - 1 - place, "minute")
-                yield _bar(css, place, count / busiest, f"{counted(count, css.removesuffix('s'))}, {when}")
+                yield _bar(css, place, count / busiest, f"{format_count(count, css.removesuffix('s'))}, {when}")
 
 
 def _by_hour(counts: Sequence[int | None], maximum: int, *, past_hours: int = 0) -> Iterator[Bar]:
     for hour, count in enumerate(counts):
         if count:
-            words = f"{counted(count, 'message')}, {_ago(len(counts) - 1 - hour, 'hour')}"
+            words = f"{format_count(count, 'message')}, {_ago(len(counts) - 1 - hour, 'hour')}"
             yield _bar("past" if hour < past_hours else "calls", hour, count / maximum, words)
 
 
@@ -104,7 +104,7 @@ def _level(at: Level, fraction: float, value: str) -> Bar:
 
 
 def _ago(count: int, unit: str) -> str:
-    return f"{counted(count, unit)} ago" if count else f"this {unit}"
+    return f"{format_count(count, unit)} ago" if count else f"this {unit}"
 
 
 def _in_words(age: timedelta) -> str:

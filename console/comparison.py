@@ -145,7 +145,7 @@ def _counted(changes: Iterable[Change], breaking: set[int]) -> Iterator[Section]
         grave[each.section] += id(each) in breaking
     for name in SECTIONS:
         if name in counts:
-            yield Section(name, labels.field(name), counts[name], grave[name])
+            yield Section(name, labels.format_field(name), counts[name], grave[name])
 
 
 def _shown(changes: Sequence[Change], after: DesignRecord, breaking: set[int], marker: Marker) -> Iterator[Section]:
@@ -160,7 +160,7 @@ def _shown(changes: Sequence[Change], after: DesignRecord, breaking: set[int], m
 
 def _parent(change: Change) -> str:
     """Return the path of the part or the list that the change belongs to."""
-    last = pointers.steps(change.path)[-1]
+    last = pointers.split(change.path)[-1]
     return change.path.removesuffix(last).removesuffix(".")
 
 
@@ -182,7 +182,7 @@ def _unchanged(path: str, changed: set[str], record: DesignRecord) -> Iterator[t
     if isinstance(part, Part):
         for field in fields_of(type(part)):
             value = getattr(part, field.name)
-            if pointers.under(path, field.name) not in changed and value not in (None, ()) and not _holds_parts(value):
+            if pointers.join(path, field.name) not in changed and value not in (None, ()) and not _holds_parts(value):
                 yield field.title, plain(dump(value), field.unit, field.widget)
 
 

@@ -20,7 +20,7 @@ from registry.dead_letters import undecided
 from registry.models import Comment, Integration, Override, Person, RedriveJob, Review, Thread, Visit
 from registry.models import inbox as queries
 from registry.models.people import display_name
-from registry.quantities.plurals import counted
+from registry.quantities.plurals import format_count
 
 MAX_SHOWN = 20
 MAX_RECENT = 5
@@ -148,7 +148,7 @@ def _signatures(reviews: Iterable[Any]) -> Iterator[Task]:
     for each in reviews:
         size = "First version"
         if each.revision__based_on and each.changed_fields is not None:
-            size = f"{counted(each.changed_fields, 'field')} changed"
+            size = f"{format_count(each.changed_fields, 'field')} changed"
         verdict = ""
         if each.is_breaking and each.revision__based_on:
             verdict = ", breaking"
@@ -174,7 +174,7 @@ def _redrives(jobs: Iterable[Any]) -> Iterator[Task]:
             each.requested_at,
             "requested",
             "up",
-            f"Redrive {counted(each.total, 'message')} of {each.source.integration.name}",
+            f"Redrive {format_count(each.total, 'message')} of {each.source.integration.name}",
             each.source.broker.environment.name,
             f"{each.requested_by.name}: {each.reason}",
             reverse("redrive", args=[each.pk]),
@@ -277,7 +277,7 @@ def _changes(visits: Iterable[Any]) -> Iterator[Task]:
         elif each.review.ended_by:
             news.append(f"{each.review.get_state_display()} by {each.review.ended_by.name}")
         if each.comments:
-            news.append(counted(each.comments, "comment"))
+            news.append(format_count(each.comments, "comment"))
         url = reverse("review", args=[each.revision.integration.slug])
         yield Task(
             NEWS,

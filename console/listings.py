@@ -146,9 +146,9 @@ def _words(name: str, value: str) -> str:
     if name == "q":
         return f"“{value}”"
     if value in (ME, NOBODY):
-        return f"{labels.field(name)}: {value[1:]}"
-    shown = labels.choice(value).lower() if name in CHOICES else value
-    return f"{LABELS.get(name) or labels.field(name)}: {shown}"
+        return f"{labels.format_field(name)}: {value[1:]}"
+    shown = labels.format_choice(value).lower() if name in CHOICES else value
+    return f"{LABELS.get(name) or labels.format_field(name)}: {shown}"
 
 
 CHOICES = {"state", "revision_state", "type", "criticality", "role", "findings", "kind"}

@@ -4,7 +4,7 @@ from dataclasses import dataclass
 from typing import Any
 
 from registry.record import labels
-from registry.record.base import Part, unit_of
+from registry.record.base import Part, get_unit
 from registry.record.policy import LIVE_PARTS, Policy
 
 
@@ -33,6 +33,6 @@ def settings(policy: Policy) -> list[Setting]:
             own = (getattr(each, field) for each in parts)
             values = tuple(None if value == () else value for value in own)
             if any(value is not None for value in values):
-                label = f"{common.TITLE}: {(info.title or labels.field(field)).lower()}"
-                found.append(Setting(label, unit_of(field, info), getattr(common, field), values))
+                label = f"{common.TITLE}: {(info.title or labels.format_field(field)).lower()}"
+                found.append(Setting(label, get_unit(field, info), getattr(common, field), values))
     return found

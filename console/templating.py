@@ -7,7 +7,7 @@ from django.http import HttpRequest
 from django.template.backends.django import DjangoTemplates, Template
 from django.utils.safestring import SafeString, mark_safe
 
-from registry.record.characters import is_plain, visible
+from registry.record.characters import is_plain, reveal_hidden
 
 _PIECES = re.compile(r"(?:<textarea\b|<script\b).*?(?:</textarea>|</script>)|<[^>]*>", re.DOTALL | re.IGNORECASE)
 """Matches everything that is not displayed text. The values of form fields must stay unchanged."""
@@ -44,6 +44,9 @@ def shown(html: str) -> str:
     """
     parts, end = list[str](), 0
     for piece in _PIECES.finditer(html):
-        parts += [visible(html[end : piece.start()]), _SPOKEN.sub(lambda found: visible(found[0]), piece[0])]
+        parts += [
+            reveal_hidden(html[end : piece.start()]),
+            _SPOKEN.sub(lambda found: reveal_hidden(found[0]), piece[0]),
+        ]
         end = piece.end()
-    return "".join([*parts, visible(html[end:])])
+    return "".join([*parts, reveal_hidden(html[end:])])

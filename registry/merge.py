@@ -42,9 +42,13 @@ class _Merging:
     def part(self, base: Part, mine: Part, theirs: Part, at: str, label: str) -> Part:
         merged = {}
         for name, info in type(mine).model_fields.items():
-            title = f"{label} › {info.title or labels.field(name)}" if label else info.title or labels.field(name)
+            title = (
+                f"{label} › {info.title or labels.format_field(name)}"
+                if label
+                else info.title or labels.format_field(name)
+            )
             three = getattr(base, name), getattr(mine, name), getattr(theirs, name)
-            merged[name] = self.value(*three, pointers.under(at, name), title)
+            merged[name] = self.value(*three, pointers.join(at, name), title)
         return mine.model_copy(update=merged)
 
     def value(self, base: Any, mine: Any, theirs: Any, at: str, label: str) -> Any:
@@ -61,7 +65,7 @@ class _Merging:
         return mine if self.take.get(at) == "mine" else theirs
 
     def items(self, base: Any, mine: Any, theirs: Any, at: str, label: str) -> Iterator[Part]:
-        steps = [pointers.item_steps(each) for each in (base, mine, theirs)]
+        steps = [pointers.list_item_steps(each) for each in (base, mine, theirs)]
         for row in _rows(base, mine, theirs):
             step = next(steps[side][place] for side in (2, 1, 0) if (place := row[side]) is not None)
             old, own, other = (_item(items, place) for items, place in zip((base, mine, theirs), row, strict=True))

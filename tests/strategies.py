@@ -11,6 +11,7 @@ from registry.record.base import (
     Code,
     Decimal,
     Duration,
+    Integer,
     Line,
     Part,
     Percent,
@@ -19,7 +20,6 @@ from registry.record.base import (
     Slug,
     Status,
     Url,
-    Whole,
     YesNo,
 )
 from registry.record.contracts import StatusRange
@@ -136,7 +136,7 @@ def _value(annotation: Any, metadata: Any) -> st.SearchStrategy[Any]:
         return st.booleans()
     if annotation == Status:
         return st.sampled_from((200, 401, 404, 429, 500, 503))
-    if annotation in (Whole, Port):
+    if annotation in (Integer, Port):
         return _whole(metadata)
     raise TypeError(f"no strategy for {annotation!r}")
 

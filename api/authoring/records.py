@@ -155,7 +155,7 @@ class OneRevision(Endpoint):
         headers = document_headers(request, slug, found)
         if etags.unchanged(request.headers.get("If-None-Match"), headers["ETag"]):
             return HttpResponse(status=304, headers=headers)
-        return Response(upgrade(found.document, stored_as=found.format), headers=headers)
+        return Response(upgrade(found.document, stored_format=found.format), headers=headers)
 
     @described(
         DesignRecord,

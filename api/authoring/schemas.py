@@ -10,7 +10,7 @@ from django.http import HttpRequest, HttpResponse
 from api.etags import unchanged
 from api.problems import read_only
 from registry.record.base import UNITS
-from registry.record.documents import json_schema
+from registry.record.documents import build_json_schema
 
 
 @read_only
@@ -47,5 +47,5 @@ def _with_unit(name: str, schema: Any) -> Any:
 
 @functools.cache
 def _document() -> tuple[bytes, str]:
-    body = json.dumps(for_readers(json_schema()), ensure_ascii=False, indent=1).encode()
+    body = json.dumps(for_readers(build_json_schema()), ensure_ascii=False, indent=1).encode()
     return body, f'"{hashlib.sha256(body).hexdigest()[:32]}"'

@@ -277,7 +277,7 @@ def _review(revision: Revision, place: Place, author: Person, at: datetime) -> I
 
 
 def _releases(revision: Revision, record: DesignRecord, place: Place, at: datetime) -> Iterator[Release]:
-    body = documents.canonical_bytes(compile_settings(record, "production"))
+    body = documents.to_canonical_bytes(compile_settings(record, "production"))
     sha256 = hashlib.sha256(body).hexdigest()
     for each in place.environments:
         yield Release(
@@ -297,7 +297,7 @@ def _releases(revision: Revision, record: DesignRecord, place: Place, at: dateti
 
 
 def _sha256(value: Any) -> str:
-    return hashlib.sha256(documents.canonical_bytes(value)).hexdigest()
+    return hashlib.sha256(documents.to_canonical_bytes(value)).hexdigest()
 
 
 def _findings(number: int) -> list[Finding]:

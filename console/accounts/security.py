@@ -17,7 +17,7 @@ from console.accounts.sign_in_forms import AppForm, ChangePasswordForm, ConfirmF
 from console.people import signed_in
 from console.requests import PageRequest
 from registry.models import AuthenticatorApp, Passkey, RecoveryCode, SignIn
-from registry.quantities.plurals import counted
+from registry.quantities.plurals import format_count
 from registry.services.accounts import passkeys, passwords, second_factors, sessions
 
 SECRET, CHALLENGE = "new_authenticator_app", "new_passkey"
@@ -45,7 +45,7 @@ def end_sessions(request: PageRequest, key: int | None = None) -> HttpResponse:
     by = signed_in(request)
     others = sessions.active(by).exclude(session_key=request.session.session_key)
     count = sessions.end(others if key is None else others.filter(pk=key), by=by)
-    return _done(request, f"{counted(count, 'session')} ended.")
+    return _done(request, f"{format_count(count, 'session')} ended.")
 
 
 def password(request: PageRequest) -> HttpResponse:

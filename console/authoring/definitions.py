@@ -91,13 +91,13 @@ class _Showing:
 
     def calls(self, service: proto.Service) -> Iterator[Call]:
         for each in service.methods:
-            scope = self.symbols.full(f"{service.name}.{each.name}")
+            scope = self.symbols.qualify(f"{service.name}.{each.name}")
             yield Call(each, self.named(each.request, scope), self.named(each.response, scope))
 
     def groups(self) -> Iterator[Group]:
         for message in self.file.walk():
             yield self.message(message)
-        for enum in self.file.all_enums():
+        for enum in self.file.iter_enums():
             yield self.enum(enum)
 
     def message(self, message: Message) -> Group:
@@ -105,7 +105,7 @@ class _Showing:
 
     def fields(self, message: Message) -> Iterator[Row]:
         for each in message.fields:
-            type_ = self.named(each.type, self.symbols.full(f"{message.name}.{each.name}"))
+            type_ = self.named(each.type, self.symbols.qualify(f"{message.name}.{each.name}"))
             before, after = (f"map<{each.key}, ", ">") if each.label == "map" else ("", "")
             if each.label in ("repeated", "optional", "required"):
                 before = f"{each.label} "

@@ -247,7 +247,7 @@ def rename(request: PageRequest, slug: str) -> HttpResponse:
     before = draft.record
     if not old or new not in {each.name for each in before.topics}:
         return redirect("edit", slug, section)
-    after = renames.renamed(before, old, new)
+    after = renames.rename_topic(before, old, new)
     if request.method == "POST":
         revisions.save(draft, documents.dump(after), by=signed_in(request), if_match=asked.get("etag", ""))
         messages.success(request, f"{old} was renamed to {new} everywhere.")
@@ -340,7 +340,7 @@ def shown(sheet: Sheet) -> dict[str, Any]:
         "contents": fields.contents(form),
         "summary": remarks,
         "tally": progress.tally(remarks),
-        "renames": renames.suggested(sheet.record) if section in ("topics", "ordering", "topology") else (),
+        "renames": renames.suggest(sheet.record) if section in ("topics", "ordering", "topology") else (),
         "noted_names": " ".join(noted),
         "noted": [each for each in fields.walk(form) if each.name in {*noted, *before}],
         "next_url": _next_url(sheet),

@@ -92,4 +92,4 @@ def _is_frozen(integration: Integration) -> bool:
 
 
 def _named(sections: list[str]) -> str:
-    return ", ".join(labels.field(each).lower() for each in sections)
+    return ", ".join(labels.format_field(each).lower() for each in sections)

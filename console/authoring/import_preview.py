@@ -362,7 +362,7 @@ def understood(found: Imported, record: DesignRecord) -> list[Understood]:
 def _stated(record: DesignRecord, section: str) -> tuple[str, ...]:
     """Return the stated fields of a section, unless the section is a list."""
     part = documents.dump(getattr(record, section))
-    return tuple(labels.field(name) for name in part) if isinstance(part, dict) else ()
+    return tuple(labels.format_field(name) for name in part) if isinstance(part, dict) else ()
 
 
 @dataclass(frozen=True, slots=True)
@@ -383,7 +383,7 @@ def by_section(changes: Iterable[diff.Change]) -> list[Share]:
         fields[each.section][name] += 0 if isinstance(each.after, dict) else 1
         items[each.section] += [name] if isinstance(each.after, dict) else []
     return [
-        Share(labels.field(section), counts.total() + len(items[section]), _counted(counts, items[section]))
+        Share(labels.format_field(section), counts.total() + len(items[section]), _counted(counts, items[section]))
         for section, counts in fields.items()
     ]
 
@@ -403,7 +403,7 @@ def missing(findings: Iterable[Finding], severity: Severity) -> list[Share]:
         if each.severity == severity:
             grouped[each.section].append(each.message)
     return [
-        Share(labels.field(section) or "The whole", len(words), tuple(dict.fromkeys(words))[:MAX_ITEMS])
+        Share(labels.format_field(section) or "The whole", len(words), tuple(dict.fromkeys(words))[:MAX_ITEMS])
         for section, words in grouped.items()
     ]
 

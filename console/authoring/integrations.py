@@ -45,7 +45,7 @@ def integrations(request: PageRequest) -> HttpResponse:
 
 
 def _words(values: tuple[str, ...]) -> list[Choice]:
-    return [(each, labels.choice(each)) for each in values]
+    return [(each, labels.format_choice(each)) for each in values]
 
 
 def _states(states: Any) -> Sequence[Choice]:

@@ -7,7 +7,7 @@ from dataclasses import dataclass
 
 from registry.record import DesignRecord, labels, pointers
 from registry.record.base import Part
-from registry.record.documents import part_type
+from registry.record.documents import get_part_type
 from registry.rules import ACROSS, RULES, Rule
 from registry.rules.across import MIRRORS
 
@@ -106,8 +106,8 @@ def _group(places: tuple[str, ...], is_across: bool) -> str:
     section, _, below = (places[0] if places else "").partition(".")
     if not section:
         return WHOLE_RECORD
-    title = labels.field(section.removesuffix("[]"))
-    inner = labels.field(below.split(".")[-1].removesuffix("[]"))
+    title = labels.format_field(section.removesuffix("[]"))
+    inner = labels.format_field(below.split(".")[-1].removesuffix("[]"))
     return f"{title}: {inner[:1].lower()}{inner[1:]}" if below else title
 
 
@@ -123,9 +123,9 @@ def _every_place() -> dict[str, list[str]]:
 def _walk(pointer: str, part: type[Part]) -> Iterator[tuple[str, type[Part]]]:
     yield pointer, part
     for name, info in part.model_fields.items():
-        inner = part_type(info.annotation)
+        inner = get_part_type(info.annotation)
         if inner is not None:
-            yield from _walk(pointers.under(pointer, name) + ("[]" if info.default == () else ""), inner)
+            yield from _walk(pointers.join(pointer, name) + ("[]" if info.default == () else ""), inner)
 
 
 def places_of(part: str) -> list[str]:

@@ -16,7 +16,7 @@ from console.people import signed_in
 from console.requests import PageRequest
 from registry.errors import Conflict, DomainError
 from registry.models import Integration, Revision
-from registry.quantities.plurals import counted
+from registry.quantities.plurals import format_count
 from registry.record import DesignRecord, documents
 from registry.record.findings import Finding
 from registry.services.authoring import revisions
@@ -70,7 +70,7 @@ def _checked(source: Source) -> HttpResponse:
 def _saved(source: Source) -> HttpResponse:
     read = yaml_marks.read(source.text)
     if read.record is None:
-        return _refused(source, "problems", f"{counted(read.problems, 'problem')} to fix first.", 422)
+        return _refused(source, "problems", f"{format_count(read.problems, 'problem')} to fix first.", 422)
     work = saving.Work(source.draft, "", source.base, documents.dump(read.record), signed_in(source.request))
     try:
         saved = saving.save(work)

@@ -104,6 +104,6 @@ def _findings(findings: Iterable[Finding], record: DesignRecord, source: Source)
 
 def _location(record: DesignRecord, finding: Finding) -> tuple[int | str, ...]:
     try:
-        return pointers.location(record, finding.path)
+        return pointers.to_location(record, finding.path)
     except (KeyError, ValueError):
         return (finding.section,)

@@ -65,8 +65,8 @@ def _menus(wanted: Wanted) -> list[tuple[str, str, list[tuple[str, str]], str]]:
     """Return each filter with its choices, including the current value even if it is unknown."""
     menus: tuple[tuple[str, str, list[tuple[str, str]]], ...] = (
         ("team", "Team", _named(Team.objects.all())),
-        ("criticality", "Criticality", [(each, labels.choice(each)) for each in get_args(Criticality)]),
-        ("type", "Type", [(each, labels.choice(each)) for each in get_args(IntegrationType)]),
+        ("criticality", "Criticality", [(each, labels.format_choice(each)) for each in get_args(Criticality)]),
+        ("type", "Type", [(each, labels.format_choice(each)) for each in get_args(IntegrationType)]),
         ("state", "State", list(Integration.State.choices)),
         ("environment", "Served in", _named(Environment.objects.all())),
     )

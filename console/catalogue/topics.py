@@ -19,7 +19,7 @@ def topics(request: PageRequest) -> HttpResponse:
     def found(asked: ListQuery) -> dict[str, Any]:
         return {"page": read.topics_page(asked.filters, cursor=asked.cursor, falling=asked.is_falling)}
 
-    kinds = [(each, labels.choice(each)) for each in get_args(TopicKind)]
+    kinds = [(each, labels.format_choice(each)) for each in get_args(TopicKind)]
     menus = (
         ("kind", "Kind", lambda: kinds),
         ("broker", "Broker", lambda: None),
@@ -40,7 +40,7 @@ def topic(request: PageRequest, name: str) -> HttpResponse:
         "name": name,
         "declared": declared,
         "newest": declared[0].row if declared else None,
-        "differing": [labels.field(each).lower() for each in COMPARED if each in differing],
+        "differing": [labels.format_field(each).lower() for each in COMPARED if each in differing],
         "writers": list(dict.fromkeys(each.row.producer for each in declared if each.row.producer)),
         "readers": _readers(declared),
         "feeding": feeding,

@@ -24,9 +24,9 @@ def plain(value: Any, unit: str = "", widget: str = "") -> str:
     if isinstance(value, list):
         return ", ".join(plain(each, unit, widget) for each in value)
     if widget == "choice":
-        return labels.choice(value)
+        return labels.format_choice(value)
     if widget == "duration":
-        return base.in_words(value)
+        return base.format_duration(value)
     text = f"{value:,}" if isinstance(value, int) else str(value)
     return f"{text}\N{NO-BREAK SPACE}{unit}" if unit else text
 

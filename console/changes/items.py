@@ -46,7 +46,9 @@ def _pairs(values: Sequence[tuple[str, str]], kind: str) -> SafeString:
 def _values(value: Any, name: str) -> Iterator[tuple[str, str]]:
     if isinstance(value, dict):
         for key, inner in value.items():
-            yield from _values(inner, f"{name}, {labels.field(key).lower()}" if name else labels.field(key))
+            yield from _values(
+                inner, f"{name}, {labels.format_field(key).lower()}" if name else labels.format_field(key)
+            )
     elif is_item(value):
         for place, inner in enumerate(value, start=1):
             yield from ([(f"{name} {place}", _row(inner))] if _is_row(inner) else _values(inner, f"{name} {place}"))
@@ -65,7 +67,7 @@ def _is_row(value: Any) -> bool:
 
 def _row(value: dict[str, Any]) -> str:
     return " · ".join(
-        (labels.field(key).lower() if each else f"not {labels.field(key).lower()}")
+        (labels.format_field(key).lower() if each else f"not {labels.format_field(key).lower()}")
         if isinstance(each, bool)
         else plain(each)
         for key, each in value.items()

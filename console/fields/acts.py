@@ -68,7 +68,7 @@ def exemplify(section: str, text: Text, value: Any, name: str) -> str:
         return GONE
     if str(text[last]).strip():
         return "The field already has an example. Clear it to generate a new one."
-    made = examples.made(part)
+    made = examples.generate(part)
     if made is None:
         return "An example can only be generated from a valid schema."
     text[last] = made
@@ -134,7 +134,9 @@ def _duplicate(spec: Spec, items: list[Text], name: str, index: int) -> Acted:
         copy[spec.inner.KEY] = ""
     items.insert(index + 1, {**copy, OPEN: "1"} if isinstance(copy, dict) else copy)
     focus = f"{name}.{index + 1}.{spec.inner.KEY or _first_control(spec.inner)}"
-    return Acted(name, focus, f"Duplicated. Give the copy its own {labels.field(spec.inner.KEY or 'values').lower()}.")
+    return Acted(
+        name, focus, f"Duplicated. Give the copy its own {labels.format_field(spec.inner.KEY or 'values').lower()}."
+    )
 
 
 def _copied(text: Text) -> Text:

@@ -9,7 +9,7 @@ from typing import Any
 from registry.importers.parsed_values import Reader
 from registry.importers.synonyms import columns_of
 from registry.importers.template import TABLES, apart, place_of_list
-from registry.quantities import Unclear
+from registry.quantities import UnclearQuantity
 
 from .specs import Spec, specs, written
 
@@ -72,7 +72,7 @@ def said(column: Column, cell: str, known: Sequence[Spec]) -> dict[str, str]:
     """Parse a cell in the template's format into text for the list's controls. Other formats return nothing."""
     try:
         values = column.reads(cell) if column.reads else None
-    except Unclear:
+    except UnclearQuantity:
         return {}
     return {
         each.name: written(each, values[each.name]) for each in known if values and values.get(each.name) is not None

@@ -44,7 +44,7 @@ def form(
     # Invalid values were left out before the rules ran, so a finding that such a value is missing is dropped.
     placed = {name: each for name, each in placed.items() if name not in problems}
     notes = Notes(problems, placed, focus, said)
-    with schemas.bounded():
+    with schemas.limit_validation():
         built = _field(section_spec(section), text, reading.value, section, section, notes)
     if isinstance(built, Control):
         raise TypeError(f"{section} is not a section")
@@ -87,14 +87,14 @@ def _places(spec: Spec, value: Any, name: str, pointer: str) -> Iterator[tuple[s
             yield from _places(each, getattr(value, each.name), f"{name}.{each.name}", f"{pointer}.{each.name}")
     elif spec.kind == "items":
         group = replace(spec, kind="group")
-        for index, (step, item) in enumerate(zip(pointers.item_steps(value), value, strict=True)):
+        for index, (step, item) in enumerate(zip(pointers.list_item_steps(value), value, strict=True)):
             yield from _places(group, item, f"{name}.{index}", pointer + step)
 
 
 def _nearest(pointer: str, places: Mapping[str, str]) -> str | None:
     """Return the field at `pointer`, or else the nearest one that contains it."""
     try:
-        steps = pointers.steps(pointer)
+        steps = pointers.split(pointer)
     except ValueError:
         return None
     for end in range(len(steps), 0, -1):
@@ -146,8 +146,8 @@ def _fitting_example(part: Part) -> str:
     """Return the name of an example field whose value is valid for its schema, or an empty string if there is none."""
     if not isinstance(part, bodies.WITH_JSON):
         return ""
-    both = bodies.pair(part)
-    compared = bodies.compared(both)
+    both = bodies.get_body(part)
+    compared = bodies.validate_example(both)
     return both.example_field if compared is not None and compared.fits else ""
 
 
@@ -156,7 +156,7 @@ def _items(
 ) -> Iterator[Group]:
     inner = spec.inner
     values = [*values, *[inner()] * (len(texts) - len(values))]
-    for index, (text, value, step) in enumerate(zip(texts, values, pointers.item_steps(values), strict=False)):
+    for index, (text, value, step) in enumerate(zip(texts, values, pointers.list_item_steps(values), strict=False)):
         if not isinstance(text, dict):
             continue
         group = _group(replace(spec, kind="group"), text, value, f"{name}.{index}", pointer + step, notes)

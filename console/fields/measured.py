@@ -3,7 +3,7 @@
 import re
 from dataclasses import replace
 
-from registry.quantities import Quantity, Unclear
+from registry.quantities import Quantity, UnclearQuantity
 from registry.record.base import MAX_LIST_LENGTH
 from registry.record.findings import Problem
 
@@ -25,7 +25,7 @@ def value(quantity: Quantity, typed: str) -> int | str:
         return int(text) if quantity.measure == "whole" else text
     try:
         found = quantity.read(text)
-    except Unclear:
+    except UnclearQuantity:
         # The prefix makes the value invalid; without it, the record would accept `1.500` as a number.
         return f"~ {text}"
     return text if found is None else found
@@ -38,7 +38,7 @@ def values(quantity: Quantity, typed: str) -> list[int | str]:
         return [int(each) if _STORED["whole"].fullmatch(each) else each for each in words]
     try:
         found = quantity.read_list(typed)
-    except Unclear:
+    except UnclearQuantity:
         return [typed.strip()]
     return [value(quantity, each) for each in words] if found is None else [*found]
 
@@ -48,7 +48,7 @@ def explained(quantity: Quantity, typed: str, problem: Problem) -> Problem:
     try:
         read = quantity.read_list if problem.location and isinstance(problem.location[-1], int) else quantity.read
         read(typed)
-    except Unclear as unclear:
+    except UnclearQuantity as unclear:
         return replace(problem, message=unclear.message, fix=unclear.fix)
     if quantity.measure == "duration":
         return replace(problem, fix="Write 15 minutes, 4 hours or 7 days, or PT15M, PT4H, P7D.")

@@ -7,7 +7,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field
 
 from registry.importers.phrases import find_choice
-from registry.quantities.plurals import counted
+from registry.quantities.plurals import format_count
 from registry.record.base import MAX_LIST_LENGTH
 
 from .acts import Acted, blank, find_items
@@ -57,7 +57,7 @@ def paste(section: str, text: Text, name: str, pasted: str) -> Acted | None:
     first = next((each.spec.name for each in columns if each.spec), specs(spec.inner)[0].name)
     focus = f"{list_name}.{places[0]}.{first}"
     return Acted(
-        list_name, focus, f"Pasted {counted(len(rows), 'row')}{_of_them(added, len(rows))}.{left.told}", 0, before
+        list_name, focus, f"Pasted {format_count(len(rows), 'row')}{_of_them(added, len(rows))}.{left.told}", 0, before
     )
 
 
@@ -183,7 +183,7 @@ class _Left:
                 f" Not pasted, because the table has no such column: {', '.join(each[:40] for each in self.columns)}."
             )
         if self.beyond:
-            told += f" Not pasted, because the table has no such column: {counted(self.beyond, 'value')}."
+            told += f" Not pasted, because the table has no such column: {format_count(self.beyond, 'value')}."
         return told
 
 

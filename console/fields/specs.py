@@ -9,9 +9,9 @@ from typing import Annotated, Any, Literal, Union, get_args, get_origin
 from annotated_types import Ge, Le, MaxLen
 from pydantic.fields import FieldInfo
 
-from registry.quantities import Quantity, of_field
+from registry.quantities import Quantity, get_quantity
 from registry.record import DesignRecord, documents, labels
-from registry.record.base import Code, Line, Part, Prose, Slug, in_words, unit_of
+from registry.record.base import Code, Line, Part, Prose, Slug, format_duration, get_unit
 
 from . import lists
 from .known import CHOICES
@@ -57,7 +57,7 @@ class Spec:
     @property
     def typed_example(self) -> str:
         """The example as users would type it. Durations are written in words."""
-        return in_words(self.example) if self.example and self.is_duration else self.example
+        return format_duration(self.example) if self.example and self.is_duration else self.example
 
     @property
     def is_duration(self) -> bool:
@@ -101,8 +101,8 @@ def section_spec(section: str) -> Spec:
 
 
 def _spec(name: str, info: FieldInfo) -> Spec:
-    part = documents.part_type(info.annotation)
-    label = info.title or (labels.field(name) if part is None or _is_list(info.annotation) else part.TITLE)
+    part = documents.get_part_type(info.annotation)
+    label = info.title or (labels.format_field(name) if part is None or _is_list(info.annotation) else part.TITLE)
     help_ = info.description or ""
     extra = info.json_schema_extra if isinstance(info.json_schema_extra, dict) else {}
     protocol = str(extra.get("protocol", ""))
@@ -112,7 +112,7 @@ def _spec(name: str, info: FieldInfo) -> Spec:
     scalar = _scalar(info.annotation)
     kind = _kind(scalar)
     listed = _is_list(info.annotation)
-    spec = Spec(name, label, help_, kind, unit=unit_of(name, info), choices=_choices(scalar), items_kind=kind)
+    spec = Spec(name, label, help_, kind, unit=get_unit(name, info), choices=_choices(scalar), items_kind=kind)
     if listed:
         spec = replace(spec, kind="lines" if scalar == Line else "words")
     limits = [*_limits(scalar), *([] if listed else info.metadata)]
@@ -125,7 +125,7 @@ def _spec(name: str, info: FieldInfo) -> Spec:
         language=str(extra.get("language", "")),
         example_of=str(extra.get("example_of", "")),
         protocol=protocol,
-        quantity=of_field(name, info),
+        quantity=get_quantity(name, info),
         is_slug=scalar == Slug,
     )
 
@@ -155,7 +155,7 @@ def _kind(scalar: Any) -> Kind:
 
 def _choices(scalar: Any) -> tuple[tuple[str, str], ...]:
     values = get_args(scalar) if get_origin(scalar) is Literal else ()
-    return tuple((value, labels.choice(value)) for value in values)
+    return tuple((value, labels.format_choice(value)) for value in values)
 
 
 def _limits(scalar: Any) -> list[Any]:

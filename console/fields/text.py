@@ -130,7 +130,7 @@ def read(section: str, text: Text) -> Reading:
     while True:
         try:
             value = (
-                documents.parse_section(section, data[section], most_problems=MAX_FIELDS)
+                documents.parse_section(section, data[section], max_problems=MAX_FIELDS)
                 if section in data
                 else getattr(DesignRecord(), section)
             )

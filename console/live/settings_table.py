@@ -42,7 +42,7 @@ def _groups(body: dict[str, Any]) -> Iterator[Group]:
         yield _group(name, plain)
         for key in LIVE_PARTS:
             if part := contract.get(key):
-                yield _group(f"{name}: {labels.field(key).lower()}", part)
+                yield _group(f"{name}: {labels.format_field(key).lower()}", part)
         if contract.get("errors"):
             yield Group(f"{name}: errors", tuple(_error(row) for row in contract["errors"]))
     for name, topic in (body.get("topics") or {}).items():
@@ -53,10 +53,13 @@ def _groups(body: dict[str, Any]) -> Iterator[Group]:
 
 def _group(title: str, part: dict[str, Any]) -> Group:
     known = sorted(part.items(), key=lambda item: _ORDER.index(item[0]) if item[0] in _ORDER else len(_ORDER))
-    return Group(title, tuple(Value(labels.field(name), name, labels.setting(name, value)) for name, value in known))
+    return Group(
+        title,
+        tuple(Value(labels.format_field(name), name, labels.format_setting(name, value)) for name, value in known),
+    )
 
 
 def _error(row: dict[str, Any]) -> Value:
     return Value(
-        f"{row.get('status', '')} {row.get('code', '')}".strip(), "action", labels.choice(row.get("action", ""))
+        f"{row.get('status', '')} {row.get('code', '')}".strip(), "action", labels.format_choice(row.get("action", ""))
     )

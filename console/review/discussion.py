@@ -105,10 +105,10 @@ def label_of(path: str) -> str:
     if not path:
         return "The whole record"
     try:
-        steps = pointers.steps(path)
+        steps = pointers.split(path)
     except ValueError:
         return path
-    return " › ".join(step[1:-1] if step.startswith("[") else labels.field(step) for step in steps)
+    return " › ".join(step[1:-1] if step.startswith("[") else labels.format_field(step) for step in steps)
 
 
 def places(changes: Sequence[Change], also: str) -> list[Place]:

@@ -21,28 +21,28 @@ class ApprovalRuleForm(forms.Form):
         help_text="If several rules match, the one with the highest weight applies.",
     )
     criticalities = forms.MultipleChoiceField(
-        choices=[(each, labels.choice(each)) for each in get_args(Criticality)],
+        choices=[(each, labels.format_choice(each)) for each in get_args(Criticality)],
         required=False,
         widget=forms.CheckboxSelectMultiple,
         label="Criticality",
         help_text="None selected: any.",
     )
     types = forms.MultipleChoiceField(
-        choices=[(each, labels.choice(each)) for each in get_args(IntegrationType)],
+        choices=[(each, labels.format_choice(each)) for each in get_args(IntegrationType)],
         required=False,
         widget=forms.CheckboxSelectMultiple,
         label="Type",
         help_text="None selected: any.",
     )
     touches = forms.MultipleChoiceField(
-        choices=[(each, labels.field(each)) for each in SECTIONS],
+        choices=[(each, labels.format_field(each)) for each in SECTIONS],
         required=False,
         widget=forms.CheckboxSelectMultiple,
         label="The change affects one of",
         help_text="None selected: any section.",
     )
     within = forms.MultipleChoiceField(
-        choices=[(each, labels.field(each)) for each in SECTIONS],
+        choices=[(each, labels.format_field(each)) for each in SECTIONS],
         required=False,
         widget=forms.CheckboxSelectMultiple,
         label="The change affects only",

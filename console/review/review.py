@@ -34,7 +34,7 @@ from registry.models import (
 )
 from registry.permissions import RoleOffer
 from registry.record import DesignRecord, labels
-from registry.record.findings import Finding, Other, Problem, Severity
+from registry.record.findings import Finding, Problem, RelatedPlace, Severity
 from registry.services.authoring import across, revisions, verdicts
 from registry.services.review import approvals, reviews, submitting, viewed
 from registry.services.signers import Signers, signed_names, signers
@@ -367,7 +367,7 @@ def _finding(shown: Review, kept: dict[str, Any]) -> dict[str, Any]:
         "fix": kept["mend"],
         "why": shown.justifications.get(kept["key"], ""),
         "url": _document_url(shown, kept["path"]),
-        "others": [Other(**other) for other in kept.get("others", [])],
+        "others": [RelatedPlace(**other) for other in kept.get("others", [])],
     }
 
 
@@ -396,4 +396,4 @@ def _touched(shown: Review, signed: list[SignOff]) -> tuple[str, ...]:
     if not signed or signed[0].review_id == shown.pk:
         return ()
     now = shown.section_hashes
-    return tuple(labels.field(name) for name, was in signed[0].section_hashes.items() if now.get(name) != was)
+    return tuple(labels.format_field(name) for name, was in signed[0].section_hashes.items() if now.get(name) != was)

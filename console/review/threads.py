@@ -18,7 +18,7 @@ from console.review import discussion
 from console.review.review import refused_page
 from registry.errors import DomainError
 from registry.models import Comment, Thread
-from registry.quantities.plurals import counted
+from registry.quantities.plurals import format_count
 from registry.services.review import pending, threads, viewed
 
 
@@ -65,7 +65,7 @@ def comments(request: PageRequest, slug: str) -> HttpResponse:
     except DomainError as refused:
         return refused_page(request, slug, _words(refused))
     if count:
-        messages.success(request, f"{counted(count, 'comment')} sent.")
+        messages.success(request, f"{format_count(count, 'comment')} sent.")
     return redirect("review", slug)
 
 

@@ -22,7 +22,7 @@ _PLACE = re.compile(r"\bline (\d{1,7}), column (\d{1,7})\b", re.IGNORECASE)
 @register.simple_tag
 def proto_tables(record: DesignRecord, definition: Definition, number: int) -> definitions.Source | None:
     """Return the services and types of a contract's .proto source. `number` is its position in the document."""
-    if not sources.is_read(record, definition):
+    if not sources.is_within_limit(record, definition):
         return None
     return definitions.source(definition.proto or "", f"contract-{number}-type")
 
@@ -51,21 +51,25 @@ def type_link(name: definitions.Named) -> SafeString | str:
 
 
 @register.simple_tag
-def graphql_tables(record: DesignRecord, definition: Definition) -> graphql.Read:
+def graphql_tables(record: DesignRecord, definition: Definition) -> graphql.ParseResult:
     """Return the queries and types of a GraphQL source."""
-    return graphql.read(definition.graphql or "") if sources.is_read(record, definition) else graphql.Read(None)
+    return (
+        graphql.read(definition.graphql or "")
+        if sources.is_within_limit(record, definition)
+        else graphql.ParseResult(None)
+    )
 
 
 @register.filter
 def schema_table(schema: str | None) -> properties.Table:
     """Return the properties of a JSON Schema as a table."""
-    return properties.table(schema) if schema else properties.Table()
+    return properties.build_table(schema) if schema else properties.Table()
 
 
 @register.filter
 def schema_rows(table: properties.Table) -> SafeString:
     """Return the rows of such a table. A large record has thousands, which a template renders slowly."""
-    has_words = table.has_words
+    has_words = table.has_details
     return SafeString("\n".join(_schema_row(row, has_words=has_words) for row in table.rows))
 
 
@@ -91,21 +95,21 @@ def by_side(frames: tuple[Frame, ...]) -> list[tuple[str, list[tuple[int, Frame]
 @register.filter
 def routing_words(definition: Definition) -> str:
     """Describe which messages a routing key matches, unless that is obvious."""
-    return routing.in_words(definition.routing_key or "", definition.exchange_type)
+    return routing.describe_key(definition.routing_key or "", definition.exchange_type)
 
 
 @register.filter
 def routing_examples(definition: Definition) -> tuple[list[str], list[str]]:
     """Return examples of matching and other keys. Both lists are empty if the routing key is not a pattern."""
     is_pattern = definition.exchange_type in ("topic", None)
-    return routing.examples(definition.routing_key or "") if is_pattern else ([], [])
+    return routing.list_examples(definition.routing_key or "") if is_pattern else ([], [])
 
 
 @register.filter
 def file_names(pattern: str) -> list[str]:
     """Return example file names for a pattern, or none if the pattern is invalid or has no placeholders."""
     found = files.read(pattern)
-    return files.examples(pattern, timezone.now()) if found.varies and not found.wrong else []
+    return files.list_examples(pattern, timezone.now()) if found.varies and not found.problems else []
 
 
 @register.filter

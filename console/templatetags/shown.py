@@ -128,7 +128,7 @@ def not_stated() -> SafeString:
 @register.filter
 def choice(value: str | None) -> str:
     """Return the label of a choice in a record."""
-    return labels.choice(value) if value else ""
+    return labels.format_choice(value) if value else ""
 
 
 @register.filter
@@ -161,7 +161,7 @@ def duration(value: str | None) -> str | SafeString:
     """Show an ISO 8601 duration in words, with the original as a tooltip."""
     if not value:
         return not_stated()
-    return format_html('<abbr title="{}">{}</abbr>', value, base.in_words(value))
+    return format_html('<abbr title="{}">{}</abbr>', value, base.format_duration(value))
 
 
 @register.filter
@@ -308,14 +308,14 @@ def alert_condition(metric: Metric) -> str | SafeString:
         return "—" if metric.type == "counter" else not_stated()
     sign = {"above": ">", "below": "<", "equals": "="}[metric.condition]
     unit = f"\N{NO-BREAK SPACE}{metric.unit}" if metric.unit else ""
-    lasting = f" for {base.in_words(metric.lasting)}" if metric.lasting else ""
+    lasting = f" for {base.format_duration(metric.lasting)}" if metric.lasting else ""
     return f"{sign} {metric.threshold}{unit}{lasting}"
 
 
 @register.filter
 def section_title(section: str) -> str:
     """Return the title of a section."""
-    return labels.field(section)
+    return labels.format_field(section)
 
 
 @register.filter

@@ -4,7 +4,7 @@ from dataclasses import dataclass
 
 from registry.dead_letters.redrives.route import Route
 from registry.models import Broker, DeadLetterSource
-from registry.record.base import seconds
+from registry.record.base import to_seconds
 
 Mode = DeadLetterSource.Mode
 Policy = DeadLetterSource.UnknownPolicy
@@ -55,7 +55,7 @@ def bears_repeating(route: Route) -> bool:
     if told.window is None:
         return told.strategy == "natural_key"
     kept = route.topic.retention if route.topic else None
-    return kept is not None and seconds(told.window) >= seconds(kept)
+    return kept is not None and to_seconds(told.window) >= to_seconds(kept)
 
 
 def grade(route: Route) -> Grade:

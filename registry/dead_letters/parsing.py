@@ -322,15 +322,15 @@ def _schema_problem(body: Body, kind: str, terms: Terms) -> str | None:
         return None
     if body.problem:
         return fitted(f"The body is not JSON: {body.problem}", 500) if not terms.mask else "The body is not JSON."
-    told = partial(schemas.unquoted, hides=terms.mask.hides) if terms.mask else None
-    compared, steps = schemas.held(schema, body.data, min(schemas.MAX_STEPS, terms.steps), told=told)
+    told = partial(schemas.describe_without_value, hides=terms.mask.hides) if terms.mask else None
+    compared, steps = schemas.validate_value(schema, body.data, min(schemas.MAX_STEPS, terms.steps), format_error=told)
     terms.steps -= steps
     return None if compared.is_unchecked else fitted(str(compared), 500)
 
 
 def _is_sound(schema: str) -> bool:
     found = schemas.read(schema)
-    return not found.problem and not schemas.flaw(schema) and not schemas.remote_references(found.value)
+    return not found.problem and not schemas.find_problem(schema) and not schemas.list_remote_references(found.value)
 
 
 def _moment(told: datetime | None) -> datetime | None:

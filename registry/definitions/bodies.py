@@ -11,7 +11,7 @@ from . import schemas
 WITH_JSON = (Event, Operation, Response, Frame)
 
 
-class Pair(NamedTuple):
+class Body(NamedTuple):
     """A schema and its example. If `member` is set, only that member of the example must be valid for the schema."""
 
     schema_field: str
@@ -21,33 +21,33 @@ class Pair(NamedTuple):
     member: str = ""
 
 
-def pair(part: Part) -> Pair:
+def get_body(part: Part) -> Body:
     """Return the schema and example of any part that has them."""
     match part:
         case Event():
-            return Pair("data_schema", part.data_schema, "example", part.example, "data")
+            return Body("data_schema", part.data_schema, "example", part.example, "data")
         case Operation():
-            return Pair("request_schema", part.request_schema, "request_example", part.request_example)
+            return Body("request_schema", part.request_schema, "request_example", part.request_example)
         case Response():
-            return Pair("body_schema", part.body_schema, "body_example", part.body_example)
+            return Body("body_schema", part.body_schema, "body_example", part.body_example)
         case Frame():
-            return Pair("body_schema", part.body_schema, "example", part.example)
+            return Body("body_schema", part.body_schema, "example", part.example)
         case _:
             raise TypeError(f"{type(part).__name__} has no schema")
 
 
-def compared(both: Pair) -> schemas.Comparison | None:
+def validate_example(body: Body) -> schemas.Comparison | None:
     """Validate the example. Return None if the schema or the example is missing, or if they cannot be compared."""
-    if both.schema is None or both.example is None:
+    if body.schema is None or body.example is None:
         return None
-    if schemas.read(both.schema).problem or schemas.read(both.example).problem or schemas.flaw(both.schema):
+    if schemas.read(body.schema).problem or schemas.read(body.example).problem or schemas.find_problem(body.schema):
         return None
-    example = schemas.read(both.example).value
-    has_member = not both.member or (isinstance(example, dict) and both.member in example)
-    if not has_member or schemas.remote_references(schemas.read(both.schema).value):
+    example = schemas.read(body.example).value
+    has_member = not body.member or (isinstance(example, dict) and body.member in example)
+    if not has_member or schemas.list_remote_references(schemas.read(body.schema).value):
         return None
-    found = schemas.compare(both.schema, both.example, both.member)
-    if not both.member:
-        return found
+    comparison = schemas.compare(body.schema, body.example, body.member)
+    if not body.member:
+        return comparison
     # Add the member to the paths, so that they refer to the whole example.
-    return replace(found, wrong=tuple(each.replace("$", f"$.{both.member}", 1) for each in found.wrong))
+    return replace(comparison, wrong=tuple(message.replace("$", f"$.{body.member}", 1) for message in comparison.wrong))

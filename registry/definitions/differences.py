@@ -45,11 +45,11 @@ class DifferenceFinder:
         follow_old: Follow,
         follow_new: Follow,
         *,
-        named: Collection[str] = NAMED_SCHEMAS,
+        name_keywords: Collection[str] = NAMED_SCHEMAS,
         mark: Callable[[Any, Any], bool] = lambda old, new: False,
     ) -> None:
         self._follow_old, self._follow_new = follow_old, follow_new
-        self._named, self._mark = named, mark
+        self._name_keywords, self._mark = name_keywords, mark
         # The pairs are kept so that their ids aren't used again.
         self._compared: dict[tuple[int, int, bool], Pair] = {}
 
@@ -85,14 +85,14 @@ class DifferenceFinder:
         return None if inner_pairs is None else pairs + inner_pairs
 
     def _is_name(self, pair: Pair) -> bool:
-        return len(pair.path) > 1 and pair.path[-2] in self._named
+        return len(pair.path) > 1 and pair.path[-2] in self._name_keywords
 
     def _pair_keys(self, pair: Pair) -> list[Pair]:
         pairs = []
         for key in pair.old | pair.new:
             if pair.has_names or has_effect(key):
                 old, new = pair.old.get(key, MISSING), pair.new.get(key, MISSING)
-                has_names = key in self._named and not pair.has_names
+                has_names = key in self._name_keywords and not pair.has_names
                 pairs.append(Pair(old, new, (*pair.path, key), has_names, pair.is_marked))
         return pairs
 

@@ -9,7 +9,7 @@ from functools import lru_cache
 
 from ..record.contracts import Definition
 
-__all__ = ["Name", "encoding_flaw", "examples", "extension", "fits", "read"]
+__all__ = ["FilePattern", "find_encoding_problem", "get_extension", "has_matching_extension", "list_examples", "read"]
 
 _PARTS = re.compile(
     r"(?P<place>\$?\{(?P<name>[^{}]*)\})|(?P<angle><(?P<word>[^<>]*)>)|(?P<date>%[-_]?.?)|(?P<class>\[!?\]?[^\]]*\])"
@@ -17,19 +17,19 @@ _PARTS = re.compile(
     re.DOTALL,
 )
 _DIRECTIVES = {"F": "%Y-%m-%d", "T": "%H:%M:%S", "D": "%m/%d/%y", "s": "", "e": "%d"}
-_KNOWN = frozenset("aAbBcdDeFfGHIjmMpsSTuUVwWxXyYzZ%")
+_DIRECTIVE_LETTERS = frozenset("aAbBcdDeFfGHIjmMpsSTuUVwWxXyYzZ%")
 _LETTERS = {
     "yyyy": "%Y", "uuuu": "%Y", "yy": "%y", "MM": "%m", "dd": "%d", "HH": "%H", "hh": "%I", "mm": "%M", "ss": "%S",
     "SSS": "", "YYYY": "%Y", "YY": "%y", "DD": "%d", "MI": "%M", "SS": "%S", "T": "T", "'T'": "T", "Z": "Z",
 }  # fmt: skip
 _LETTER_RUN = re.compile("(" + "|".join(sorted(map(re.escape, _LETTERS), key=len, reverse=True)) + r"|[-_.: ])")
-_NAMED = {
+_PLACEHOLDER_FORMATS = {
     "date": "%Y-%m-%d", "day": "%d", "month": "%m", "year": "%Y", "hour": "%H", "minute": "%M", "second": "%S",
     "time": "%H%M%S", "datetime": "%Y%m%dT%H%M%SZ", "timestamp": "%Y%m%dT%H%M%SZ", "week": "%V",
 }  # fmt: skip
 _NUMBERS = re.compile(r"(?:run|seq\w*|number|no|nr|n|count\w*|index|part|batch)", re.IGNORECASE)
 _UUID = "7f4d2a10-5c1b-4e0f-9a53-0d6c1c5b7e21"
-_ENDINGS: dict[str, tuple[str, ...]] = {
+_EXTENSIONS: dict[str, tuple[str, ...]] = {
     "csv": ("csv", "tsv", "txt", "dat"),
     "json": ("json",),
     "ndjson": ("ndjson", "jsonl", "json"),
@@ -39,16 +39,16 @@ _ENDINGS: dict[str, tuple[str, ...]] = {
     "fixed_width": ("txt", "dat", "fix", "fwf"),
     "edi": ("edi", "edifact", "x12", "txt", "dat"),
 }
-_WRAPPED = ("gz", "zip", "bz2", "xz", "zst", "pgp", "gpg", "asc")
+_WRAPPER_EXTENSIONS = ("gz", "zip", "bz2", "xz", "zst", "pgp", "gpg", "asc")
 
 
 @dataclass(frozen=True, slots=True)
-class Name:
+class FilePattern:
     """A parsed pattern for file names."""
 
     parts: tuple[tuple[str, str], ...] = ()
     """The kind and the text of each part."""
-    wrong: tuple[tuple[str, str], ...] = ()
+    problems: tuple[tuple[str, str], ...] = ()
     """Problems, each with its fix."""
 
     @property
@@ -58,24 +58,24 @@ class Name:
 
 
 @lru_cache(maxsize=256)
-def read(pattern: str) -> Name:
+def read(pattern: str) -> FilePattern:
     """Parse a pattern and find its problems."""
     parts: list[tuple[str, str]] = []
-    wrong: list[tuple[str, str]] = []
-    for found in _PARTS.finditer(pattern):
-        kind = found.lastgroup or "plain"
-        if found["place"] is not None or found["angle"] is not None:
-            kind, text = "place", (found["name"] if found["place"] is not None else found["word"]).strip()
+    problems: list[tuple[str, str]] = []
+    for match in _PARTS.finditer(pattern):
+        kind = match.lastgroup or "plain"
+        if match["place"] is not None or match["angle"] is not None:
+            kind, text = "place", (match["name"] if match["place"] is not None else match["word"]).strip()
         else:
-            text = found[0]
+            text = match[0]
         parts.append((kind, text))
-        wrong += _wrong(kind, text)
-    if re.search(r"[/\\]", _PARTS.sub(lambda each: each[0] if each["plain"] else "", pattern)):
-        wrong.append(("it contains a folder", "Move the folder to the location."))
-    return Name(tuple(parts), tuple(dict.fromkeys(wrong)))
+        problems += _find_problems(kind, text)
+    if re.search(r"[/\\]", _PARTS.sub(lambda match: match[0] if match["plain"] else "", pattern)):
+        problems.append(("it contains a folder", "Move the folder to the location."))
+    return FilePattern(tuple(parts), tuple(dict.fromkeys(problems)))
 
 
-def _wrong(kind: str, text: str) -> Iterator[tuple[str, str]]:
+def _find_problems(kind: str, text: str) -> Iterator[tuple[str, str]]:
     match kind:
         case "loose":
             yield f"“{text}” has no matching brace", "Close the placeholder, or remove it."
@@ -83,29 +83,31 @@ def _wrong(kind: str, text: str) -> Iterator[tuple[str, str]]:
             yield "a placeholder has no name", "Name it, such as {date}."
         case "place" if ":%" in text:
             for directive in re.findall("%.?", text):
-                yield from _wrong("date", directive)
-        case "date" if text.lstrip("%-_") not in _KNOWN or text == "%":
+                yield from _find_problems("date", directive)
+        case "date" if text.lstrip("%-_") not in _DIRECTIVE_LETTERS or text == "%":
             yield f"{text} is not a date format code", "Write %Y, %m, %d, %H, %M or %S; %% is a percent sign."
         case _:
             pass
 
 
-def examples(pattern: str, now: datetime) -> list[str]:
+def list_examples(pattern: str, now: datetime) -> list[str]:
     """Return two example names, for today and tomorrow, or one if the pattern has no variable parts."""
-    found = read(pattern)
+    parsed = read(pattern)
     names = [
-        "".join(_shown(kind, text, now + timedelta(days=later), later + 1) for kind, text in found.parts)
-        for later in (0, 1)
+        "".join(
+            _render_part(kind, text, now + timedelta(days=day_offset), day_offset + 1) for kind, text in parsed.parts
+        )
+        for day_offset in (0, 1)
     ]
     return list(dict.fromkeys(names))
 
 
-def _shown(kind: str, text: str, moment: datetime, count: int) -> str:
+def _render_part(kind: str, text: str, at: datetime, count: int) -> str:
     match kind:
         case "place":
-            return _place(text, moment, count)
+            return _render_placeholder(text, at, count)
         case "date":
-            return _dated(text, moment)
+            return _render_directive(text, at)
         case "any":
             return str(count)
         case "class":
@@ -115,16 +117,16 @@ def _shown(kind: str, text: str, moment: datetime, count: int) -> str:
             return text
 
 
-def _place(text: str, moment: datetime, count: int) -> str:
+def _render_placeholder(text: str, at: datetime, count: int) -> str:
     name, _, form = text.partition(":")
     if "," in text:
         return text.split(",")[0].strip()
     if "%" in form:
-        return re.sub(r"%[-_]?.", lambda found: _dated(found[0], moment), form)
-    if letters := _by_letters(form or name):
-        return moment.strftime(letters)
-    if name.lower() in _NAMED:
-        return moment.strftime(_NAMED[name.lower()])
+        return re.sub(r"%[-_]?.", lambda match: _render_directive(match[0], at), form)
+    if date_format := _to_strftime(form or name):
+        return at.strftime(date_format)
+    if name.lower() in _PLACEHOLDER_FORMATS:
+        return at.strftime(_PLACEHOLDER_FORMATS[name.lower()])
     if name.lower() in ("uuid", "guid", "id"):
         return _UUID
     if _NUMBERS.fullmatch(name):
@@ -133,41 +135,41 @@ def _place(text: str, moment: datetime, count: int) -> str:
     return name
 
 
-def _dated(directive: str, moment: datetime) -> str:
+def _render_directive(directive: str, at: datetime) -> str:
     letter = directive.lstrip("%-_")
     if letter == "s":
-        return str(int(moment.timestamp()))
-    return moment.strftime(_DIRECTIVES.get(letter) or f"%{letter}") if letter in _KNOWN else directive
+        return str(int(at.timestamp()))
+    return at.strftime(_DIRECTIVES.get(letter) or f"%{letter}") if letter in _DIRECTIVE_LETTERS else directive
 
 
-def _by_letters(form: str) -> str:
+def _to_strftime(form: str) -> str:
     """Convert a date format such as `yyyyMMdd` to that of strftime, or return an empty string if it is not one."""
     pieces = _LETTER_RUN.findall(form)
-    if "".join(pieces) != form or not any(each in _LETTERS and len(each) > 1 for each in pieces):
+    if "".join(pieces) != form or not any(piece in _LETTERS and len(piece) > 1 for piece in pieces):
         return ""
-    return "".join(_LETTERS.get(each, each) for each in pieces)
+    return "".join(_LETTERS.get(piece, piece) for piece in pieces)
 
 
-def extension(pattern: str) -> str:
+def get_extension(pattern: str) -> str:
     """Return the extension of the file format in lower case, which is csv for settlement-{date}.csv.gz."""
-    found = read(pattern)
-    tail = found.parts[-1][1].lower() if found.parts and found.parts[-1][0] == "plain" else ""
-    endings = tail.split(".")[1:]
-    while endings and endings[-1] in _WRAPPED:
-        endings.pop()
-    return endings[-1] if endings else ""
+    parsed = read(pattern)
+    tail = parsed.parts[-1][1].lower() if parsed.parts and parsed.parts[-1][0] == "plain" else ""
+    extensions = tail.split(".")[1:]
+    while extensions and extensions[-1] in _WRAPPER_EXTENSIONS:
+        extensions.pop()
+    return extensions[-1] if extensions else ""
 
 
-def fits(definition: Definition) -> bool:
+def has_matching_extension(definition: Definition) -> bool:
     """Whether the extension in the name matches the file format."""
     if definition.file_pattern is None or definition.file_format is None:
         return True
-    ending = extension(definition.file_pattern)
-    known = {each for endings in _ENDINGS.values() for each in endings}
-    return ending not in known or ending in _ENDINGS[definition.file_format]
+    extension = get_extension(definition.file_pattern)
+    known_extensions = {name for names in _EXTENSIONS.values() for name in names}
+    return extension not in known_extensions or extension in _EXTENSIONS[definition.file_format]
 
 
-def encoding_flaw(name: str) -> str:
+def find_encoding_problem(name: str) -> str:
     """Return the problem with an unknown encoding, or an empty string for a known one."""
     return "" if find_codec(name) else f"{name[:40]} is not a known encoding"
 

@@ -3,25 +3,25 @@
 from dataclasses import dataclass
 from typing import NamedTuple, NoReturn
 
-MAX_FLAWS = 12
+MAX_PROBLEMS = 12
 """The maximum number of reported problems per text. The next ones are reported after these are fixed."""
 
 
-class At(NamedTuple):
+class Position(NamedTuple):
     """A line and column in a text, both starting at 1."""
 
     line: int = 1
     column: int = 1
 
 
-START = At()
+START = Position()
 
 
 @dataclass(frozen=True, slots=True, order=True)
-class Flaw:
+class SyntaxProblem:
     """One problem, with its position and its fix."""
 
-    at: At
+    at: Position
     message: str
     fix: str
 
@@ -29,24 +29,24 @@ class Flaw:
         return f"line {self.at.line}, column {self.at.column}: {self.message}"
 
 
-class Flawed(Exception):
+class ParseError(Exception):
     """The text cannot be parsed beyond this problem."""
 
-    def __init__(self, flaw: Flaw) -> None:
-        super().__init__(str(flaw))
-        self.flaw = flaw
+    def __init__(self, problem: SyntaxProblem) -> None:
+        super().__init__(str(problem))
+        self.problem = problem
 
 
-def refuse(at: At, message: str, fix: str) -> NoReturn:
+def refuse(position: Position, message: str, fix: str) -> NoReturn:
     """Stop parsing with this problem."""
-    raise Flawed(Flaw(at, message, fix)) from None
+    raise ParseError(SyntaxProblem(position, message, fix)) from None
 
 
-def place(text: str, position: int) -> At:
+def locate(text: str, offset: int) -> Position:
     """Return the line and column of a position in `text`."""
-    return At(text.count("\n", 0, position) + 1, position - text.rfind("\n", 0, position))
+    return Position(text.count("\n", 0, offset) + 1, offset - text.rfind("\n", 0, offset))
 
 
-def short(text: str, max_length: int = 60) -> str:
+def quote_short(text: str, max_length: int = 60) -> str:
     """Return a piece of source text in quotes, shortened if necessary."""
     return f"“{text}”" if len(text) <= max_length else f"“{text[: max_length - 1]}…”"

@@ -61,36 +61,36 @@ from graphql.validation import (
 )
 from graphql.validation.specified_rules import specified_sdl_rules
 
-from .flaws import MAX_FLAWS, START, At, Flaw, Flawed, place, refuse
+from .flaws import MAX_PROBLEMS, START, ParseError, Position, SyntaxProblem, locate, refuse
 
 __all__ = [
     "Argument",
     "Field",
     "Operation",
-    "Read",
+    "ParseResult",
     "Type",
-    "named",
-    "operations",
-    "parsed",
+    "build_schema",
+    "format_signature",
+    "get_type_name",
+    "iter_operations",
+    "parse_document",
     "read",
-    "schema_of",
-    "signature",
 ]
 
 MAX_LENGTH = 200_000
 MAX_TOKENS = 40_000
-MAX_SELECTED = 2_000
+MAX_SELECTIONS = 2_000
 """The maximum number of fields and fragments in the operations of one text. Some rules compare them in pairs."""
 MAX_COMPARED = 200
 MAX_DEPTH = 60
 BUILT_IN = frozenset({"ID", "String", "Int", "Float", "Boolean"})
 ROOTS = {"query": "Query", "mutation": "Mutation", "subscription": "Subscription"}
 _BRACKETS = re.compile(r'"""(?:[^"]|"(?!""))*"""|"(?:[^"\\\n]|\\.)*"|#[^\n]*|[\[{(]|[\]})]')
-_MEND = "Fix the GraphQL there."
+_DEFAULT_FIX = "Fix the GraphQL there."
 _Object = ObjectTypeDefinitionNode | ObjectTypeExtensionNode
-_SCHEMA_RULES = tuple(each for each in specified_sdl_rules if each is not KnownDirectivesRule)
+_SCHEMA_RULES = tuple(rule for rule in specified_sdl_rules if rule is not KnownDirectivesRule)
 """Unknown directives are allowed, because other tools define them, for example for federation and authorization."""
-_ALONE: tuple[type[ASTValidationRule], ...] = (
+_RULES_WITHOUT_SCHEMA: tuple[type[ASTValidationRule], ...] = (
     KnownFragmentNamesRule,
     LoneAnonymousOperationRule,
     NoFragmentCyclesRule,
@@ -143,7 +143,7 @@ class Operation:
     arguments: tuple[Argument, ...] = ()
     doc: str = ""
     is_deprecated: bool = False
-    at: At = START
+    at: Position = START
 
 
 @dataclass(frozen=True, slots=True)
@@ -158,31 +158,31 @@ class Type:
 
 
 @dataclass(frozen=True)
-class Read:
+class ParseResult:
     """The result of parsing a source. After a syntax error, there is no document."""
 
     document: DocumentNode | None
-    flaws: tuple[Flaw, ...] = ()
+    problems: tuple[SyntaxProblem, ...] = ()
     operations: tuple[Operation, ...] = ()
     types: tuple[Type, ...] = ()
 
     @cached_property
     def is_schema(self) -> bool:
         """Whether the source is a schema that defines operations, and not only types."""
-        return self.document is not None and bool(_declared(self.document).definitions)
+        return self.document is not None and bool(_extract_schema(self.document).definitions)
 
     @cached_property
     def explains_operations(self) -> bool:
         """Whether any operation has a description."""
-        return any(each.doc for each in self.operations)
+        return any(operation.doc for operation in self.operations)
 
     @cached_property
     def explains_types(self) -> bool:
         """Whether any field has more information than its type."""
-        return any(field.doc or field.arguments for each in self.types for field in each.fields)
+        return any(field.doc or field.arguments for type_ in self.types for field in type_.fields)
 
 
-def parsed(text: str) -> DocumentNode:
+def parse_document(text: str) -> DocumentNode:
     """Return the syntax tree. Raises Flawed."""
     if len(text) > MAX_LENGTH:
         message = f"is {len(text):,} characters long; the limit is {MAX_LENGTH:,}"
@@ -191,30 +191,34 @@ def parsed(text: str) -> DocumentNode:
     try:
         return parse(Source(text), max_tokens=MAX_TOKENS)
     except GraphQLSyntaxError as error:
-        raise Flawed(_flaw(error)) from None
+        raise ParseError(_to_problem(error)) from None
 
 
 @lru_cache(maxsize=8)
-def read(text: str) -> Read:
+def read(text: str) -> ParseResult:
     """Parse a source and find its first problems."""
     try:
-        document = parsed(text)
-    except Flawed as flawed:
-        return Read(None, (flawed.flaw,))
+        document = parse_document(text)
+    except ParseError as error:
+        return ParseResult(None, (error.problem,))
     try:
-        flaws = tuple(sorted(dict.fromkeys(_flaws(document)))[:MAX_FLAWS])
+        problems = tuple(sorted(dict.fromkeys(_find_problems(document)))[:MAX_PROBLEMS])
     except RecursionError:
-        flaws = (Flaw(START, "has fragments nested too deeply to be checked", "Flatten it."),)
-    return Read(document, flaws, tuple(operations(document)), tuple(types(document)))
+        problems = (SyntaxProblem(START, "has fragments nested too deeply to be checked", "Flatten it."),)
+    return ParseResult(document, problems, tuple(iter_operations(document)), tuple(iter_types(document)))
 
 
-def schema_of(text: str) -> GraphQLSchema | None:
+def build_schema(text: str) -> GraphQLSchema | None:
     """Return the schema of a valid source, or None if the source is invalid or not a schema."""
-    found = read(text)
-    if found.document is None or found.flaws:
+    parsed = read(text)
+    if parsed.document is None or parsed.problems:
         return None
-    declared = _declared(found.document)
-    return build_ast_schema(declared, assume_valid=True, assume_valid_sdl=True) if declared.definitions else None
+    schema_document = _extract_schema(parsed.document)
+    return (
+        build_ast_schema(schema_document, assume_valid=True, assume_valid_sdl=True)
+        if schema_document.definitions
+        else None
+    )
 
 
 def _check_depth(text: str) -> None:
@@ -225,247 +229,253 @@ def _check_depth(text: str) -> None:
         elif token[0] in "]})":
             depth -= 1
         if depth > MAX_DEPTH:
-            refuse(place(text, token.start()), f"is nested more than {MAX_DEPTH} levels deep", "Flatten it.")
+            refuse(locate(text, token.start()), f"is nested more than {MAX_DEPTH} levels deep", "Flatten it.")
 
 
 # --- what is wrong ----------------------------------------------------------------------------------------------------
 
 
-def _flaws(document: DocumentNode) -> Iterator[Flaw]:
-    declared = _declared(document)
-    executed = [each for each in document.definitions if isinstance(each, ExecutableDefinitionNode)]
+def _find_problems(document: DocumentNode) -> Iterator[SyntaxProblem]:
+    schema_document = _extract_schema(document)
+    executables = [node for node in document.definitions if isinstance(node, ExecutableDefinitionNode)]
     schema: GraphQLSchema | None = None
-    if declared.definitions:
-        wrong = _visited(declared, _SCHEMA_RULES)
-        if not wrong:
-            schema = build_ast_schema(declared, assume_valid_sdl=True)
-            wrong = _schema_errors(schema)
-        yield from map(_flaw, wrong)
-        if wrong:
+    if schema_document.definitions:
+        errors = _apply_rules(schema_document, _SCHEMA_RULES)
+        if not errors:
+            schema = build_ast_schema(schema_document, assume_valid_sdl=True)
+            errors = _find_schema_errors(schema)
+        yield from map(_to_problem, errors)
+        if errors:
             schema = None
-    if executed:
-        yield from _operation_flaws(executed, schema)
+    if executables:
+        yield from _find_operation_problems(executables, schema)
 
 
-class _Enough(Exception):
+class _TooManyErrors(Exception):
     """Stops the validation after the maximum number of errors."""
 
 
-class _Types(SchemaValidationContext):
+class _LimitedSchemaContext(SchemaValidationContext):
     """The library's validation of a schema, which stops after the maximum number of errors."""
 
     def report_error(self, message: str, nodes: Any = None) -> None:
         if message != _NO_QUERY:
             super().report_error(message, nodes)
-        if len(self.errors) == MAX_FLAWS:
-            raise _Enough
+        if len(self.errors) == MAX_PROBLEMS:
+            raise _TooManyErrors
 
 
-def _schema_errors(schema: GraphQLSchema) -> list[GraphQLError]:
-    checking = _Types(schema)
-    with contextlib.suppress(_Enough):
-        checking.validate_root_types()
-        checking.validate_directives()
-        checking.validate_types()
-    return checking.errors
+def _find_schema_errors(schema: GraphQLSchema) -> list[GraphQLError]:
+    context = _LimitedSchemaContext(schema)
+    with contextlib.suppress(_TooManyErrors):
+        context.validate_root_types()
+        context.validate_directives()
+        context.validate_types()
+    return context.errors
 
 
-def _operation_flaws(executed: Sequence[ExecutableDefinitionNode], schema: GraphQLSchema | None) -> Iterator[Flaw]:
-    selected = sum(_selections(each) for each in executed)
-    if selected > MAX_SELECTED:
-        message = f"selects {selected:,} fields; {MAX_SELECTED:,} are checked"
-        yield Flaw(_at(executed[0]), message, "Keep the operations this integration uses.")
+def _find_operation_problems(
+    executables: Sequence[ExecutableDefinitionNode], schema: GraphQLSchema | None
+) -> Iterator[SyntaxProblem]:
+    selection_count = sum(_count_selections(node) for node in executables)
+    if selection_count > MAX_SELECTIONS:
+        message = f"selects {selection_count:,} fields; {MAX_SELECTIONS:,} are checked"
+        yield SyntaxProblem(_get_position(executables[0]), message, "Keep the operations this integration uses.")
         return
-    document = DocumentNode(definitions=tuple(map(_undescribed, executed)))
+    document = DocumentNode(definitions=tuple(map(_strip_descriptions, executables)))
     if schema is None or schema.query_type is None:
-        yield from map(_flaw, _visited(document, _ALONE, GraphQLSchema(assume_valid=True)))
+        yield from map(_to_problem, _apply_rules(document, _RULES_WITHOUT_SCHEMA, GraphQLSchema(assume_valid=True)))
         return
-    is_small = selected <= MAX_COMPARED
-    rules = [each for each in specified_rules if is_small or each is not OverlappingFieldsCanBeMergedRule]
-    yield from map(_flaw, _visited(document, rules, schema))
+    is_small = selection_count <= MAX_COMPARED
+    rules = [rule for rule in specified_rules if is_small or rule is not OverlappingFieldsCanBeMergedRule]
+    yield from map(_to_problem, _apply_rules(document, rules, schema))
 
 
-def _undescribed(node: Any) -> Any:
+def _strip_descriptions(node: Any) -> Any:
     """Remove descriptions from an operation and its variables, since the library treats them as variables' values."""
     if not isinstance(node, OperationDefinitionNode):
         return node
-    variables = tuple(replace(each, description=None) for each in node.variable_definitions or ())
+    variables = tuple(replace(variable, description=None) for variable in node.variable_definitions or ())
     return replace(node, description=None, variable_definitions=variables)
 
 
-def _visited(
+def _apply_rules(
     document: DocumentNode, rules: Sequence[type[Any]], schema: GraphQLSchema | None = None
 ) -> list[GraphQLError]:
     """Apply rules to a document, or to a schema if `schema` is None. Stops after the maximum number of errors."""
-    found: list[GraphQLError] = []
+    errors: list[GraphQLError] = []
 
-    def take(error: GraphQLError) -> None:
-        found.append(error)
-        if len(found) == MAX_FLAWS:
-            raise _Enough
+    def add_error(error: GraphQLError) -> None:
+        errors.append(error)
+        if len(errors) == MAX_PROBLEMS:
+            raise _TooManyErrors
 
-    with contextlib.suppress(_Enough):
+    with contextlib.suppress(_TooManyErrors):
         if schema is None:
-            declaring = SDLValidationContext(document, None, take)
-            visit(document, ParallelVisitor([rule(declaring) for rule in rules]))
+            sdl_context = SDLValidationContext(document, None, add_error)
+            visit(document, ParallelVisitor([rule(sdl_context) for rule in rules]))
         else:
-            known = TypeInfo(schema)
-            asking = ValidationContext(schema, document, known, take)
-            visit(document, TypeInfoVisitor(known, ParallelVisitor([rule(asking) for rule in rules])))
-    return found
+            type_info = TypeInfo(schema)
+            context = ValidationContext(schema, document, type_info, add_error)
+            visit(document, TypeInfoVisitor(type_info, ParallelVisitor([rule(context) for rule in rules])))
+    return errors
 
 
-def _selections(definition: Node) -> int:
+def _count_selections(definition: Node) -> int:
     """Count all selected fields and fragments in a definition, at all levels."""
-    count, waiting = 0, [definition]
-    while waiting:
-        inside = getattr(waiting.pop(), "selection_set", None)
-        if inside is not None:
-            count += len(inside.selections)
-            waiting.extend(inside.selections)
+    count, stack = 0, [definition]
+    while stack:
+        selection_set = getattr(stack.pop(), "selection_set", None)
+        if selection_set is not None:
+            count += len(selection_set.selections)
+            stack.extend(selection_set.selections)
     return count
 
 
-def _declared(document: DocumentNode) -> DocumentNode:
+def _extract_schema(document: DocumentNode) -> DocumentNode:
     """Return the schema in a document. A root type that is only extended counts as declared, since it may be in another
     file.
     """
-    nodes = [each for each in document.definitions if not isinstance(each, ExecutableDefinitionNode)]
-    names = {each.name.value for each in nodes if isinstance(each, TypeDefinitionNode)}
-    kept: list[DefinitionNode] = []
-    for each in nodes:
-        if isinstance(each, ObjectTypeExtensionNode) and each.name.value in set(ROOTS.values()) - names:
-            names.add(each.name.value)
-            each = ObjectTypeDefinitionNode(
-                name=each.name, interfaces=each.interfaces, directives=each.directives, fields=each.fields, loc=each.loc
+    nodes = [node for node in document.definitions if not isinstance(node, ExecutableDefinitionNode)]
+    names = {node.name.value for node in nodes if isinstance(node, TypeDefinitionNode)}
+    definitions: list[DefinitionNode] = []
+    for node in nodes:
+        if isinstance(node, ObjectTypeExtensionNode) and node.name.value in set(ROOTS.values()) - names:
+            names.add(node.name.value)
+            node = ObjectTypeDefinitionNode(
+                name=node.name, interfaces=node.interfaces, directives=node.directives, fields=node.fields, loc=node.loc
             )
-        kept.append(each)
-    return DocumentNode(definitions=tuple(kept))
+        definitions.append(node)
+    return DocumentNode(definitions=tuple(definitions))
 
 
-def _flaw(error: GraphQLError) -> Flaw:
-    at = At(error.locations[0].line, error.locations[0].column) if error.locations else START
+def _to_problem(error: GraphQLError) -> SyntaxProblem:
+    position = Position(error.locations[0].line, error.locations[0].column) if error.locations else START
     message = re.sub("'([^']*)'", r"“\1”", error.message.removeprefix("Syntax Error: ").rstrip("."))
-    return Flaw(at, (message[:1].lower() + message[1:])[:300], _MEND)
+    return SyntaxProblem(position, (message[:1].lower() + message[1:])[:300], _DEFAULT_FIX)
 
 
-def _at(node: Node) -> At:
-    return At(node.loc.start_token.line, node.loc.start_token.column) if node.loc else START
+def _get_position(node: Node) -> Position:
+    return Position(node.loc.start_token.line, node.loc.start_token.column) if node.loc else START
 
 
 # --- what it says -----------------------------------------------------------------------------------------------------
 
 
-def operations(document: DocumentNode) -> Iterator[Operation]:
+def iter_operations(document: DocumentNode) -> Iterator[Operation]:
     """Yield the operations that a schema offers, then those that are written out."""
-    for kind, field in root_fields(document):
+    for kind, field in iter_root_fields(document):
         yield Operation(
             kind,
             field.name.value,
             print_ast(field.type),
-            _arguments(field.arguments or ()),
-            _doc(field),
+            _build_arguments(field.arguments or ()),
+            _get_doc(field),
             _is_deprecated(field.directives or ()),
-            _at(field),
+            _get_position(field),
         )
-    for each in document.definitions:
-        if isinstance(each, OperationDefinitionNode):
-            taken = tuple(
+    for node in document.definitions:
+        if isinstance(node, OperationDefinitionNode):
+            arguments = tuple(
                 Argument(
                     f"${variable.variable.name.value}",
                     print_ast(variable.type),
                     print_ast(variable.default_value) if variable.default_value else "",
-                    _doc(variable),
+                    _get_doc(variable),
                 )
-                for variable in each.variable_definitions or ()
+                for variable in node.variable_definitions or ()
             )
-            asked = [one.name.value for one in each.selection_set.selections if isinstance(one, FieldNode)]
-            name = each.name.value if each.name else each.operation.value
-            yield Operation(each.operation.value, name, ", ".join(asked), taken, _doc(each), at=_at(each))
+            field_names = [
+                selection.name.value for selection in node.selection_set.selections if isinstance(selection, FieldNode)
+            ]
+            name = node.name.value if node.name else node.operation.value
+            yield Operation(
+                node.operation.value, name, ", ".join(field_names), arguments, _get_doc(node), at=_get_position(node)
+            )
 
 
-def root_fields(document: DocumentNode) -> Iterator[tuple[str, FieldDefinitionNode]]:
+def iter_root_fields(document: DocumentNode) -> Iterator[tuple[str, FieldDefinitionNode]]:
     """Yield the fields of the query, mutation and subscription types, each with the kind of operation."""
-    kinds = {name: kind for kind, name in _roots(document).items()}
-    for each in document.definitions:
-        if isinstance(each, _Object) and each.name.value in kinds:
-            yield from ((kinds[each.name.value], field) for field in each.fields or ())
+    kinds = {name: kind for kind, name in _get_root_names(document).items()}
+    for node in document.definitions:
+        if isinstance(node, _Object) and node.name.value in kinds:
+            yield from ((kinds[node.name.value], field) for field in node.fields or ())
 
 
-def _roots(document: DocumentNode) -> dict[str, str]:
-    for each in document.definitions:
-        if isinstance(each, SchemaDefinitionNode):
-            return {root.operation.value: root.type.name.value for root in each.operation_types}
+def _get_root_names(document: DocumentNode) -> dict[str, str]:
+    for node in document.definitions:
+        if isinstance(node, SchemaDefinitionNode):
+            return {root.operation.value: root.type.name.value for root in node.operation_types}
     return ROOTS
 
 
-def types(document: DocumentNode) -> Iterator[Type]:
+def iter_types(document: DocumentNode) -> Iterator[Type]:
     """Yield the types of a schema in order, without the root types."""
-    roots = set(_roots(document).values())
-    for each in document.definitions:
-        if isinstance(each, TypeDefinitionNode) and each.name.value not in roots:
-            yield Type(_kind(each), each.name.value, _fields(each), _values(each), _doc(each))
+    roots = set(_get_root_names(document).values())
+    for node in document.definitions:
+        if isinstance(node, TypeDefinitionNode) and node.name.value not in roots:
+            yield Type(_get_kind(node), node.name.value, _build_fields(node), _list_values(node), _get_doc(node))
 
 
-def _kind(node: TypeDefinitionNode) -> str:
+def _get_kind(node: TypeDefinitionNode) -> str:
     return node.kind.removesuffix("_type_definition").replace("_object", "").replace("object", "type")
 
 
-def _fields(node: TypeDefinitionNode) -> tuple[Field, ...]:
-    found: Iterable[FieldDefinitionNode | InputValueDefinitionNode] = getattr(node, "fields", None) or ()
+def _build_fields(node: TypeDefinitionNode) -> tuple[Field, ...]:
+    field_nodes: Iterable[FieldDefinitionNode | InputValueDefinitionNode] = getattr(node, "fields", None) or ()
     return tuple(
         Field(
-            each.name.value,
-            _type(each),
-            _arguments(each.arguments or ()) if isinstance(each, FieldDefinitionNode) else (),
-            _doc(each),
-            _is_deprecated(each.directives or ()),
+            field.name.value,
+            _format_type(field),
+            _build_arguments(field.arguments or ()) if isinstance(field, FieldDefinitionNode) else (),
+            _get_doc(field),
+            _is_deprecated(field.directives or ()),
         )
-        for each in found
+        for field in field_nodes
     )
 
 
-def _type(node: FieldDefinitionNode | InputValueDefinitionNode) -> str:
+def _format_type(node: FieldDefinitionNode | InputValueDefinitionNode) -> str:
     default = node.default_value if isinstance(node, InputValueDefinitionNode) else None
     return print_ast(node.type) + (f" = {print_ast(default)}" if default is not None else "")
 
 
-def _values(node: TypeDefinitionNode) -> tuple[str, ...]:
+def _list_values(node: TypeDefinitionNode) -> tuple[str, ...]:
     if isinstance(node, EnumTypeDefinitionNode):
-        return tuple(each.name.value for each in node.values or ())
+        return tuple(value.name.value for value in node.values or ())
     if isinstance(node, UnionTypeDefinitionNode):
-        return tuple(each.name.value for each in node.types or ())
+        return tuple(member.name.value for member in node.types or ())
     return ()
 
 
-def _arguments(nodes: Iterable[InputValueDefinitionNode]) -> tuple[Argument, ...]:
+def _build_arguments(nodes: Iterable[InputValueDefinitionNode]) -> tuple[Argument, ...]:
     return tuple(
         Argument(
-            each.name.value,
-            print_ast(each.type),
-            print_ast(each.default_value) if each.default_value else "",
-            _doc(each),
+            node.name.value,
+            print_ast(node.type),
+            print_ast(node.default_value) if node.default_value else "",
+            _get_doc(node),
         )
-        for each in nodes
+        for node in nodes
     )
 
 
-def _doc(node: Node) -> str:
-    said = getattr(node, "description", None)
-    return said.value.strip() if isinstance(said, StringValueNode) else ""
+def _get_doc(node: Node) -> str:
+    description = getattr(node, "description", None)
+    return description.value.strip() if isinstance(description, StringValueNode) else ""
 
 
 def _is_deprecated(directives: Iterable[DirectiveNode]) -> bool:
-    return any(each.name.value == "deprecated" for each in directives)
+    return any(directive.name.value == "deprecated" for directive in directives)
 
 
-def signature(operation: Operation) -> str:
+def format_signature(operation: Operation) -> str:
     """Return the signature of an operation, such as `article(id: ID!): Article`."""
-    taken = ", ".join(f"{each.name}: {each.type}" for each in operation.arguments)
-    return f"{operation.name}{f'({taken})' if taken else ''}: {operation.returns}"
+    arguments = ", ".join(f"{argument.name}: {argument.type}" for argument in operation.arguments)
+    return f"{operation.name}{f'({arguments})' if arguments else ''}: {operation.returns}"
 
 
-def named(type_: TypeNode) -> str:
+def get_type_name(type_: TypeNode) -> str:
     """Return the name of the innermost type, which is Article for `[Article!]!`."""
     while not isinstance(type_, NamedTypeNode):
         type_ = type_.type  # type: ignore[attr-defined]

@@ -9,37 +9,37 @@ from . import graphql
 from .effects import Effect
 
 
-def effects(old: str, new: str) -> list[Effect] | None:
+def list_effects(old: str, new: str) -> list[Effect] | None:
     """Return the relevant differences, or None if one of the sources is invalid."""
-    if any(graphql.read(each).flaws for each in (old, new)):
+    if any(graphql.read(source).problems for source in (old, new)):
         return None
-    before, after = graphql.schema_of(old), graphql.schema_of(new)
-    found = list(_schema(before, after)) if before is not None and after is not None else []
-    return [*found, *_operations(graphql.read(old), graphql.read(new))]
+    before, after = graphql.build_schema(old), graphql.build_schema(new)
+    schema_effects = list(_compare_schemas(before, after)) if before is not None and after is not None else []
+    return [*schema_effects, *_compare_operations(graphql.read(old), graphql.read(new))]
 
 
-def _schema(old: GraphQLSchema, new: GraphQLSchema) -> Iterator[Effect]:
-    for each in find_breaking_changes(old, new):
+def _compare_schemas(old: GraphQLSchema, new: GraphQLSchema) -> Iterator[Effect]:
+    for change in find_breaking_changes(old, new):
         # Changes to the use of standard types follow from those of the fields.
-        if not each.description.startswith("Standard scalar"):
-            yield Effect(_said(each.description), True)
-    yield from (Effect(_said(each.description)) for each in find_dangerous_changes(old, new))
+        if not change.description.startswith("Standard scalar"):
+            yield Effect(_format_description(change.description), True)
+    yield from (Effect(_format_description(change.description)) for change in find_dangerous_changes(old, new))
 
 
-def _said(description: str) -> str:
+def _format_description(description: str) -> str:
     return (description[:1].lower() + description[1:]).rstrip(".").replace("'", "")
 
 
-def _operations(old: graphql.Read, new: graphql.Read) -> Iterator[Effect]:
+def _compare_operations(old: graphql.ParseResult, new: graphql.ParseResult) -> Iterator[Effect]:
     """Yield new operations of the schema, and changes to operations that the consumer has written out."""
-    before = {(each.kind, each.name): each for each in old.operations}
-    after = {(each.kind, each.name): each for each in new.operations}
+    before = {(operation.kind, operation.name): operation for operation in old.operations}
+    after = {(operation.kind, operation.name): operation for operation in new.operations}
     has_schema = old.is_schema or new.is_schema
-    for key, each in after.items():
+    for key, operation in after.items():
         if key not in before:
-            yield Effect(f"the {each.kind} {each.name} is new")
-        elif not has_schema and graphql.signature(each) != graphql.signature(before[key]):
-            yield Effect(f"{graphql.signature(before[key])} is now {graphql.signature(each)}")
+            yield Effect(f"the {operation.kind} {operation.name} is new")
+        elif not has_schema and graphql.format_signature(operation) != graphql.format_signature(before[key]):
+            yield Effect(f"{graphql.format_signature(before[key])} is now {graphql.format_signature(operation)}")
     if not has_schema:
-        for key in [each for each in before if each not in after]:
+        for key in [old_key for old_key in before if old_key not in after]:
             yield Effect(f"the {key[0]} {key[1]} is no longer asked")

@@ -2,11 +2,11 @@
 
 import re
 
-__all__ = ["PARAMETER", "pattern"]
+__all__ = ["PARAMETER", "to_regex"]
 
 PARAMETER = re.compile(r"\{([^}]+)\}")
 
 
-def pattern(path: str) -> str:
+def to_regex(path: str) -> str:
     """Return the regular expression for the path with any values."""
     return "[^/]+".join(map(re.escape, PARAMETER.split(path)[::2]))

@@ -8,7 +8,7 @@ from dataclasses import dataclass
 from functools import lru_cache
 from typing import Any
 
-from .schemas import Definitions, listed, named, read
+from .schemas import Definitions, get_list, get_object, read
 
 MAX_ROWS = 150
 MAX_STEPS = 3_000
@@ -36,7 +36,7 @@ _FLAGS = (
     ("writeOnly", "write only"),
     ("deprecated", "deprecated"),
 )
-_WAYS = (("oneOf", "one of"), ("anyOf", "any of"))
+_ALTERNATIVES = (("oneOf", "one of"), ("anyOf", "any of"))
 
 
 @dataclass(frozen=True, slots=True)
@@ -60,42 +60,42 @@ class Table:
     is_cut: bool = False
 
     @property
-    def has_words(self) -> bool:
+    def has_details(self) -> bool:
         """Whether any property has more information than its type."""
-        return any(each.doc or each.range for each in self.rows)
+        return any(row.doc or row.range for row in self.rows)
 
 
 @lru_cache(maxsize=256)
-def table(text: str) -> Table:
+def build_table(text: str) -> Table:
     """Return the table for the text of a schema. It has no rows if the schema is invalid or describes no content."""
-    found = read(text)
-    if found.problem or not isinstance(found.value, dict):
+    parsed = read(text)
+    if parsed.problem or not isinstance(parsed.value, dict):
         return Table()
     rows: list[Row] = []
-    for row in _Tabling(found.value).whole():
+    for row in _TableBuilder(parsed.value).whole():
         if len(rows) == MAX_ROWS:
             return Table(tuple(rows), is_cut=True)
         rows.append(row)
     return Table(tuple(rows))
 
 
-class _Tabling:
+class _TableBuilder:
     def __init__(self, schema: dict[str, Any]) -> None:
         self.schema = schema
         self.definitions = Definitions(schema)
         self.steps = 0
 
     def whole(self) -> Iterator[Row]:
-        schema, chain = self.definitions.followed(self.schema)
-        inside = self.inside(schema, 0, chain)
-        first = next(inside, None)
+        schema, chain = self.definitions.follow(self.schema)
+        child_rows = self.inside(schema, 0, chain)
+        first = next(child_rows, None)
         if first is None and isinstance(schema, dict) and self.type(schema):
-            yield Row("(the whole)", self.type(schema), range=_range(schema), doc=_doc(schema))
+            yield Row("(the whole)", self.type(schema), range=_describe_range(schema), doc=_get_doc(schema))
         elif first is not None:
             if _is_list(schema):
-                yield Row("(the whole)", self.type(schema), range=_range(schema), doc=_doc(schema))
+                yield Row("(the whole)", self.type(schema), range=_describe_range(schema), doc=_get_doc(schema))
             yield first
-            yield from inside
+            yield from child_rows
 
     def inside(self, schema: Any, depth: int, chain: tuple[str, ...]) -> Iterator[Row]:
         """Yield the rows below a schema, for its properties, those of its items, and its alternatives."""
@@ -103,50 +103,60 @@ class _Tabling:
         if not isinstance(schema, dict) or depth > MAX_DEPTH or self.steps > MAX_STEPS:
             return
         yield from self.properties(schema, depth, chain)
-        inner, further = self.definitions.followed(schema.get("items"))
-        if not set(further) & set(chain):
-            yield from self.inside(inner, depth, (*chain, *further))
-        for place, each in enumerate(listed(schema, "prefixItems")):
-            yield from self.row(f"[{place}]", each, depth, chain, is_required=False)
-        yield from self.ways(schema, depth, chain)
+        inner, refs = self.definitions.follow(schema.get("items"))
+        if not set(refs) & set(chain):
+            yield from self.inside(inner, depth, (*chain, *refs))
+        for index, subschema in enumerate(get_list(schema, "prefixItems")):
+            yield from self.row(f"[{index}]", subschema, depth, chain, is_required=False)
+        yield from self.iter_alternative_rows(schema, depth, chain)
 
     def properties(self, schema: dict[str, Any], depth: int, chain: tuple[str, ...]) -> Iterator[Row]:
-        required = {each for each in listed(schema, "required") if isinstance(each, str)}
-        for name, inner in named(schema, "properties").items():
+        required = {name for name in get_list(schema, "required") if isinstance(name, str)}
+        for name, inner in get_object(schema, "properties").items():
             yield from self.row(name, inner, depth, chain, is_required=name in required)
-        for pattern, inner in named(schema, "patternProperties").items():
+        for pattern, inner in get_object(schema, "patternProperties").items():
             yield from self.row(f"/{pattern}/", inner, depth, chain, is_required=False)
-        if named(schema, "additionalProperties"):
+        if get_object(schema, "additionalProperties"):
             name = "(any other name)" if "properties" in schema else "(any name)"
             yield from self.row(name, schema["additionalProperties"], depth, chain, is_required=False)
-        for each in listed(schema, "allOf"):
-            inner, further = self.definitions.followed(each)
-            if not set(further) & set(chain):
-                yield from self.inside(inner, depth, (*chain, *further))
+        for subschema in get_list(schema, "allOf"):
+            inner, refs = self.definitions.follow(subschema)
+            if not set(refs) & set(chain):
+                yield from self.inside(inner, depth, (*chain, *refs))
 
     def row(self, name: str, schema: Any, depth: int, chain: tuple[str, ...], *, is_required: bool) -> Iterator[Row]:
-        inner, further = self.definitions.followed(schema)
+        inner, refs = self.definitions.follow(schema)
         if not isinstance(inner, dict):
             yield Row(name, "nothing" if inner is False else "anything", is_required, depth=depth)
             return
-        is_seen = bool(set(further) & set(chain))
+        is_seen = bool(set(refs) & set(chain))
         type_ = self.type(inner)
         if is_seen:
             type_ = f"{type_}, as above" if type_ else "as above"
-        yield Row(name, type_ or "anything", is_required, _range(inner), _doc(inner), depth)
+        yield Row(name, type_ or "anything", is_required, _describe_range(inner), _get_doc(inner), depth)
         if not is_seen:
-            yield from self.inside(inner, depth + 1, (*chain, *further))
+            yield from self.inside(inner, depth + 1, (*chain, *refs))
 
-    def ways(self, schema: dict[str, Any], depth: int, chain: tuple[str, ...]) -> Iterator[Row]:
-        for keyword, words in _WAYS:
-            ways = [self.definitions.followed(each) for each in listed(schema, keyword)]
-            if not any(_has_inside(each) for each, _ in ways):
+    def iter_alternative_rows(self, schema: dict[str, Any], depth: int, chain: tuple[str, ...]) -> Iterator[Row]:
+        for keyword, label in _ALTERNATIVES:
+            alternatives = [self.definitions.follow(subschema) for subschema in get_list(schema, keyword)]
+            if not any(_has_children(subschema) for subschema, _ in alternatives):
                 continue
-            for place, (each, further) in enumerate(ways, start=1):
-                name = (_text(each, "title") if isinstance(each, dict) else "") or _last(further) or f"form {place}"
-                yield Row(f"{words}: {name}", self.type(each) or "anything", doc=_doc(each), depth=depth, is_way=True)
-                if not set(further) & set(chain):
-                    yield from self.inside(each, depth + 1, (*chain, *further))
+            for number, (subschema, refs) in enumerate(alternatives, start=1):
+                name = (
+                    (_get_text(subschema, "title") if isinstance(subschema, dict) else "")
+                    or _get_reference_name(refs)
+                    or f"form {number}"
+                )
+                yield Row(
+                    f"{label}: {name}",
+                    self.type(subschema) or "anything",
+                    doc=_get_doc(subschema),
+                    depth=depth,
+                    is_way=True,
+                )
+                if not set(refs) & set(chain):
+                    yield from self.inside(subschema, depth + 1, (*chain, *refs))
 
     def type(self, schema: Any, depth: int = 0) -> str:
         """Return the type of a schema in words, or an empty string if it has none."""
@@ -156,30 +166,30 @@ class _Tabling:
             return json.dumps(schema["const"], ensure_ascii=False)[:80]
         kind = schema.get("type")
         if isinstance(kind, list):
-            return " or ".join(str(each) for each in kind) + _format(schema)
+            return " or ".join(str(name) for name in kind) + _describe_format(schema)
         if kind == "array" and depth < MAX_DEPTH:
-            inner, _ = self.definitions.followed(schema.get("items"))
-            of = self.type(inner, depth + 1)
-            return f"list of {of}" if of else "list"
+            inner, _ = self.definitions.follow(schema.get("items"))
+            item_type = self.type(inner, depth + 1)
+            return f"list of {item_type}" if item_type else "list"
         if isinstance(kind, str):
-            return kind + _format(schema)
-        return self._unstated(schema, depth)
+            return kind + _describe_format(schema)
+        return self._infer_type(schema, depth)
 
-    def _unstated(self, schema: dict[str, Any], depth: int) -> str:
-        for keyword, _ in _WAYS:
-            ways = [self.definitions.followed(each)[0] for each in listed(schema, keyword)[:8]]
-            words = [self.type(each, depth + 1) for each in ways] if depth < 3 else []
-            if words and all(words):
-                return " or ".join(dict.fromkeys(words))[:120]
-        for each in listed(schema, "allOf")[:8]:
-            if depth < MAX_DEPTH and (found := self.type(self.definitions.followed(each)[0], depth + 1)):
-                return found
+    def _infer_type(self, schema: dict[str, Any], depth: int) -> str:
+        for keyword, _ in _ALTERNATIVES:
+            alternatives = [self.definitions.follow(subschema)[0] for subschema in get_list(schema, keyword)[:8]]
+            types = [self.type(subschema, depth + 1) for subschema in alternatives] if depth < 3 else []
+            if types and all(types):
+                return " or ".join(dict.fromkeys(types))[:120]
+        for subschema in get_list(schema, "allOf")[:8]:
+            if depth < MAX_DEPTH and (type_ := self.type(self.definitions.follow(subschema)[0], depth + 1)):
+                return type_
         if "properties" in schema:
             return "object"
-        return "" if "enum" not in schema else " or ".join(dict.fromkeys(map(_kind, listed(schema, "enum"))))
+        return "" if "enum" not in schema else " or ".join(dict.fromkeys(map(_get_json_type, get_list(schema, "enum"))))
 
 
-def _has_inside(schema: Any) -> bool:
+def _has_children(schema: Any) -> bool:
     return isinstance(schema, dict) and any(
         name in schema for name in ("properties", "patternProperties", "items", "allOf", "oneOf", "anyOf")
     )
@@ -189,62 +199,64 @@ def _is_list(schema: Any) -> bool:
     return isinstance(schema, dict) and schema.get("type") == "array"
 
 
-def _text(schema: dict[str, Any], name: str) -> str:
+def _get_text(schema: dict[str, Any], name: str) -> str:
     value = schema.get(name)
     return value if isinstance(value, str) else ""
 
 
-def _doc(schema: Any) -> str:
-    return (_text(schema, "description") or _text(schema, "title")) if isinstance(schema, dict) else ""
+def _get_doc(schema: Any) -> str:
+    return (_get_text(schema, "description") or _get_text(schema, "title")) if isinstance(schema, dict) else ""
 
 
-def _format(schema: dict[str, Any]) -> str:
-    stated = _text(schema, "format")
-    return f" ({stated})" if stated else ""
+def _describe_format(schema: dict[str, Any]) -> str:
+    format_name = _get_text(schema, "format")
+    return f" ({format_name})" if format_name else ""
 
 
-def _last(references: tuple[str, ...]) -> str:
+def _get_reference_name(references: tuple[str, ...]) -> str:
     return references[0].rpartition("/")[2].lstrip("#") if references else ""
 
 
-def _kind(value: Any) -> str:
+def _get_json_type(value: Any) -> str:
     names = {str: "string", bool: "boolean", int: "integer", float: "number", type(None): "null", list: "array"}
     return names.get(type(value), "object")
 
 
-def _range(schema: dict[str, Any]) -> str:
+def _describe_range(schema: dict[str, Any]) -> str:
     """Describe the allowed values."""
-    words: list[str] = []
-    values = listed(schema, "enum")
+    phrases: list[str] = []
+    values = get_list(schema, "enum")
     if values:
-        shown = ", ".join(_shown(each) for each in values[:12])
-        words.append(f"one of {shown}" + (f" and {len(values) - 12} more" if len(values) > 12 else ""))
+        choices = ", ".join(_format_value(value) for value in values[:12])
+        phrases.append(f"one of {choices}" + (f" and {len(values) - 12} more" if len(values) > 12 else ""))
     low, high = schema.get("minimum"), schema.get("maximum")
     is_span = low is not None and high is not None
     if is_span:
-        words.append(f"{_shown(low)} to {_shown(high)}")
-    for name, form in _BOUNDS:
+        phrases.append(f"{_format_value(low)} to {_format_value(high)}")
+    for name, template in _BOUNDS:
         if name in schema and not (is_span and name in ("minimum", "maximum")):
-            words.append(form.format(_shown(schema[name])))
-    for least, most, one in _SIZES:
-        words += _size(schema.get(least), schema.get(most), one)
-    words += [word for name, word in _FLAGS if schema.get(name) is True]
+            phrases.append(template.format(_format_value(schema[name])))
+    for min_keyword, max_keyword, noun in _SIZES:
+        phrases += _describe_size(schema.get(min_keyword), schema.get(max_keyword), noun)
+    phrases += [word for name, word in _FLAGS if schema.get(name) is True]
     if "default" in schema:
-        words.append(f"else {_shown(schema['default'])}")
-    text = "; ".join(words)
+        phrases.append(f"else {_format_value(schema['default'])}")
+    text = "; ".join(phrases)
     return text if len(text) <= MAX_RANGE_LENGTH else text[: MAX_RANGE_LENGTH - 1] + "…"
 
 
-def _size(minimum: Any, maximum: Any, one: str) -> list[str]:
-    many = "properties" if one == "property" else f"{one}s"
+def _describe_size(minimum: Any, maximum: Any, singular: str) -> list[str]:
+    plural = "properties" if singular == "property" else f"{singular}s"
     if minimum is None and maximum is None:
         return []
     if minimum == maximum:
-        return [f"{minimum} {one if minimum == 1 else many}"]
+        return [f"{minimum} {singular if minimum == 1 else plural}"]
     if maximum is None:
-        return [f"at least {minimum} {one if minimum == 1 else many}"]
-    return [f"{minimum} to {maximum} {many}" if minimum else f"at most {maximum} {one if maximum == 1 else many}"]
+        return [f"at least {minimum} {singular if minimum == 1 else plural}"]
+    return [
+        f"{minimum} to {maximum} {plural}" if minimum else f"at most {maximum} {singular if maximum == 1 else plural}"
+    ]
 
 
-def _shown(value: Any) -> str:
+def _format_value(value: Any) -> str:
     return value if isinstance(value, str) and value else json.dumps(value, ensure_ascii=False)[:60]

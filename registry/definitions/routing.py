@@ -10,18 +10,18 @@ _WORD = re.compile(r"[^.\s*#]+")
 _MATCHES = ("all", "any", "all-with-x", "any-with-x")
 
 
-def flaws(definition: Definition) -> Iterator[tuple[str, str, str]]:
+def find_problems(definition: Definition) -> Iterator[tuple[str, str, str]]:
     """Yield the problems: the field, the message and the fix."""
     key, kind = definition.routing_key, definition.exchange_type
     if key is not None:
-        yield from _key(key, kind)
+        yield from _check_key(key, kind)
     if kind == "topic" and key is None and definition.exchange is not None:
         yield "routing_key", "A topic exchange routes messages by their key, but none is stated.", "State it."
     if kind == "headers":
-        yield from _headers(definition)
+        yield from _check_headers(definition)
 
 
-def _key(key: str, kind: str | None) -> Iterator[tuple[str, str, str]]:
+def _check_key(key: str, kind: str | None) -> Iterator[tuple[str, str, str]]:
     if len(key.encode()) > MAX_KEY_LENGTH:
         yield "routing_key", f"It is longer than {MAX_KEY_LENGTH} bytes, which AMQP cannot carry.", "Shorten it."
     if kind == "fanout":
@@ -44,10 +44,10 @@ def _key(key: str, kind: str | None) -> Iterator[tuple[str, str, str]]:
             return
 
 
-def _headers(definition: Definition) -> Iterator[tuple[str, str, str]]:
-    named = {each.name: each.value for each in definition.message_headers if each.name}
-    match = named.pop("x-match", None)
-    if not named:
+def _check_headers(definition: Definition) -> Iterator[tuple[str, str, str]]:
+    headers = {header.name: header.value for header in definition.message_headers if header.name}
+    match = headers.pop("x-match", None)
+    if not headers:
         yield (
             "message_headers",
             "A headers exchange routes messages by their headers, but none is listed.",
@@ -57,28 +57,30 @@ def _headers(definition: Definition) -> Iterator[tuple[str, str, str]]:
         yield "message_headers", f"x-match is {match[:40]}.", f"Write {' or '.join(_MATCHES)}."
 
 
-def in_words(key: str, kind: str | None) -> str:
+def describe_key(key: str, kind: str | None) -> str:
     """Describe which messages a routing key matches, or return an empty string if that is obvious."""
     words = key.split(".")
     if kind in ("direct", "fanout", "headers") or not {"*", "#"} & set(words):
         return ""
     if words == ["#"]:
         return "every message"
-    shown = ".".join({"*": "<one word>", "#": "<any words>"}.get(each, each) for each in words)
-    return f"keys of the form {shown}"
+    template = ".".join({"*": "<one word>", "#": "<any words>"}.get(word, word) for word in words)
+    return f"keys of the form {template}"
 
 
-def examples(key: str) -> tuple[list[str], list[str]]:
+def list_examples(key: str) -> tuple[list[str], list[str]]:
     """Return examples of matching and other keys for a pattern."""
     words = key.split(".")
     if not {"*", "#"} & set(words):
         return [], []
-    filled = ".".join("a" if each in ("*", "#") else each for each in words)
-    longer = ".".join({"*": "a", "#": "a.b"}.get(each, each) for each in words)
-    shorter = ".".join("a" if each == "*" else each for each in words if each != "#")
-    tried = dict.fromkeys([filled, longer, shorter, f"{filled}.z", f"z.{filled}", filled.rpartition(".")[0]])
-    found = [each for each in tried if each]
-    return [each for each in found if matches(key, each)], [each for each in found if not matches(key, each)]
+    filled = ".".join("a" if word in ("*", "#") else word for word in words)
+    longer = ".".join({"*": "a", "#": "a.b"}.get(word, word) for word in words)
+    shorter = ".".join("a" if word == "*" else word for word in words if word != "#")
+    variants = dict.fromkeys([filled, longer, shorter, f"{filled}.z", f"z.{filled}", filled.rpartition(".")[0]])
+    keys = [variant for variant in variants if variant]
+    return [example for example in keys if matches(key, example)], [
+        example for example in keys if not matches(key, example)
+    ]
 
 
 def matches(pattern: str, key: str) -> bool:
@@ -87,12 +89,12 @@ def matches(pattern: str, key: str) -> bool:
     reached = {0}
     for word in (*key.split("."), None):
         # Every `#` can also match no words.
-        for at in sorted(reached):
-            while at < len(words) and words[at] == "#":
-                at += 1
-                reached.add(at)
+        for index in sorted(reached):
+            while index < len(words) and words[index] == "#":
+                index += 1
+                reached.add(index)
         if word is None:
             return len(words) in reached
-        following = {at + 1 for at in reached if at < len(words) and words[at] in ("*", word)}
-        reached = following | {at for at in reached if at < len(words) and words[at] == "#"}
+        following = {index + 1 for index in reached if index < len(words) and words[index] in ("*", word)}
+        reached = following | {index for index in reached if index < len(words) and words[index] == "#"}
     return False

@@ -8,9 +8,9 @@ from typing import Any, Literal
 
 from .differences import MISSING, NAMED_SCHEMAS, DifferenceFinder, Pair, has_effect
 from .effects import Effect
-from .schemas import Definitions, listed, named, read
+from .schemas import Definitions, get_list, get_object, read
 
-Changing = Literal["read", "written", "kept"]
+ChangedSide = Literal["read", "written", "kept"]
 """Which side uses the new schema: the reader of the data ("read", for a request), its writer ("written", for a
 response), or both ("kept", for stored data).
 """
@@ -31,7 +31,7 @@ _COMPARED_KEYWORDS = frozenset(
 
 
 @dataclass(frozen=True, slots=True)
-class Turn:
+class SchemaChange:
     """One difference, and whether fewer or more values are valid than before."""
 
     what: str
@@ -39,22 +39,22 @@ class Turn:
     widens: bool = False
     is_compared: bool = True
 
-    def breaks(self, changing: Changing) -> bool:
+    def breaks(self, side: ChangedSide) -> bool:
         """Whether the difference can break the side that still uses the old schema."""
-        return (self.narrows and changing != "written") or (self.widens and changing != "read")
+        return (self.narrows and side != "written") or (self.widens and side != "read")
 
 
-def effects(old: str, new: str, changing: Changing) -> list[Effect] | None:
+def list_effects(old: str, new: str, side: ChangedSide) -> list[Effect] | None:
     """Return the relevant differences, or None if one of the texts is not valid JSON. Problems in the schemas are
     ignored.
     """
-    if any(read(each).problem or not isinstance(read(each).value, dict | bool) for each in (old, new)):
+    if any(read(text).problem or not isinstance(read(text).value, dict | bool) for text in (old, new)):
         return None
-    turns = _Comparing(read(old).value, read(new).value).all()
-    return [Effect(turn.what, turn.breaks(changing), turn.is_compared) for turn in dict.fromkeys(turns)]
+    changes = _SchemaComparer(read(old).value, read(new).value).all()
+    return [Effect(change.what, change.breaks(side), change.is_compared) for change in dict.fromkeys(changes)]
 
 
-class _Comparing:
+class _SchemaComparer:
     def __init__(self, old: Any, new: Any) -> None:
         self.sides = (old, new)
         self.definitions = (Definitions(old), Definitions(new))
@@ -63,10 +63,10 @@ class _Comparing:
         self.seen: dict[tuple[int, int], tuple[Any, Any]] = {}
         self.finder = DifferenceFinder(*(partial(_follow, definitions) for definitions in self.definitions))
 
-    def all(self) -> Iterator[Turn]:
+    def all(self) -> Iterator[SchemaChange]:
         return self.compare(*self.sides, "", 0)
 
-    def compare(self, old: Any, new: Any, at: str, depth: int) -> Iterator[Turn]:
+    def compare(self, old: Any, new: Any, path: str, depth: int) -> Iterator[SchemaChange]:
         self.steps += 1
         keys = (id(old), id(new))
         if keys in self.seen:
@@ -74,78 +74,86 @@ class _Comparing:
         self.seen[keys] = (old, new)
         if depth > MAX_DEPTH or self.steps > MAX_STEPS:
             if any(self.finder.find(Pair(old, new))):
-                yield Turn("the schema is too large or too deep, and the rest of it changed", is_compared=False)
+                yield SchemaChange("the schema is too large or too deep, and the rest of it changed", is_compared=False)
             return
-        was, now = _plain(self.definitions[0], old), _plain(self.definitions[1], new)
-        name = at or "the whole"
-        yield from _types(was, now, name)
-        yield from _values(was, now, name)
-        yield from _bounds(was, now, name)
-        yield from self.properties(was, now, at, depth)
+        old_schema, new_schema = _flatten(self.definitions[0], old), _flatten(self.definitions[1], new)
+        name = path or "the whole"
+        yield from _compare_types(old_schema, new_schema, name)
+        yield from _compare_values(old_schema, new_schema, name)
+        yield from _compare_bounds(old_schema, new_schema, name)
+        yield from self.properties(old_schema, new_schema, path, depth)
         for keyword, step in (("items", "[]"), ("additionalProperties", "[*]")):
-            inner = was.get(keyword, True), now.get(keyword, True)
+            inner = old_schema.get(keyword, True), new_schema.get(keyword, True)
             if any(isinstance(schema, dict) for schema in inner) and all(map(_is_schema, inner)):
-                yield from self.compare(*inner, at + step, depth + 1)
-        yield from self.ways(was, now, at, depth)
-        yield from self.list_unknown_keywords(was, now, name)
+                yield from self.compare(*inner, path + step, depth + 1)
+        yield from self.compare_combinators(old_schema, new_schema, path, depth)
+        yield from self.list_unknown_keywords(old_schema, new_schema, name)
 
-    def list_unknown_keywords(self, was: dict[str, Any], now: dict[str, Any], name: str) -> Iterator[Turn]:
+    def list_unknown_keywords(
+        self, old_schema: dict[str, Any], new_schema: dict[str, Any], name: str
+    ) -> Iterator[SchemaChange]:
         """Yield a turn for each changed keyword that this module has no rule for, also in an unusual form."""
-        for keyword in was | now:
-            old, new = was.get(keyword, MISSING), now.get(keyword, MISSING)
+        for keyword in old_schema | new_schema:
+            old, new = old_schema.get(keyword, MISSING), new_schema.get(keyword, MISSING)
             if not has_effect(keyword) or (_is_understood(keyword, old) and _is_understood(keyword, new)):
                 continue
             if any(self.finder.find(Pair(old, new, (keyword,), has_names=keyword in NAMED_SCHEMAS))):
-                yield Turn(f"{name}: {keyword[:80]} changed", is_compared=False)
+                yield SchemaChange(f"{name}: {keyword[:80]} changed", is_compared=False)
 
-    def properties(self, was: dict[str, Any], now: dict[str, Any], at: str, depth: int) -> Iterator[Turn]:
-        before, after = named(was, "properties"), named(now, "properties")
-        must, may = _required(was), _required(now)
-        for name in dict.fromkeys([*before, *after, *sorted(must | may)]):
-            own = f"{at}.{name}" if at else name
-            if name in may - must:
-                known = "now required" if name in before else "new and required"
-                yield Turn(f"{own} is {known}", narrows=True)
-            elif name in must - may and name in after:
-                yield Turn(f"{own} is no longer required", widens=True)
+    def properties(self, old: dict[str, Any], new: dict[str, Any], path: str, depth: int) -> Iterator[SchemaChange]:
+        before, after = get_object(old, "properties"), get_object(new, "properties")
+        old_required, new_required = _get_required(old), _get_required(new)
+        for name in dict.fromkeys([*before, *after, *sorted(old_required | new_required)]):
+            property_path = f"{path}.{name}" if path else name
+            if name in new_required - old_required:
+                status = "now required" if name in before else "new and required"
+                yield SchemaChange(f"{property_path} is {status}", narrows=True)
+            elif name in old_required - new_required and name in after:
+                yield SchemaChange(f"{property_path} is no longer required", widens=True)
             elif name in before and name not in after:
-                yield Turn(f"{own} is gone", narrows=now.get("additionalProperties") is False, widens=True)
+                yield SchemaChange(
+                    f"{property_path} is gone", narrows=new.get("additionalProperties") is False, widens=True
+                )
             elif name in after and name not in before:
-                yield Turn(f"{own} is new, and optional")
+                yield SchemaChange(f"{property_path} is new, and optional")
             if name in before and name in after:
-                yield from self.compare(before[name], after[name], own, depth + 1)
-        closed = (was.get("additionalProperties") is False, now.get("additionalProperties") is False)
+                yield from self.compare(before[name], after[name], property_path, depth + 1)
+        closed = (old.get("additionalProperties") is False, new.get("additionalProperties") is False)
         if closed[0] != closed[1]:
             what = "no longer allows other properties" if closed[1] else "now allows other properties"
-            yield Turn(f"{at or 'the whole'} {what}", narrows=closed[1], widens=closed[0])
+            yield SchemaChange(f"{path or 'the whole'} {what}", narrows=closed[1], widens=closed[0])
 
-    def ways(self, was: dict[str, Any], now: dict[str, Any], at: str, depth: int) -> Iterator[Turn]:
+    def compare_combinators(
+        self, old: dict[str, Any], new: dict[str, Any], path: str, depth: int
+    ) -> Iterator[SchemaChange]:
         for keyword in ("oneOf", "anyOf"):
-            before, after = listed(was, keyword), listed(now, keyword)
+            before, after = get_list(old, keyword), get_list(new, keyword)
             if before and not after:
-                yield Turn(f"{at or 'the whole'} is no longer {keyword}", widens=True)
+                yield SchemaChange(f"{path or 'the whole'} is no longer {keyword}", widens=True)
             elif after and not before:
-                yield Turn(f"{at or 'the whole'} is now {keyword} of {len(after)} forms", narrows=True)
+                yield SchemaChange(f"{path or 'the whole'} is now {keyword} of {len(after)} forms", narrows=True)
             else:
-                yield from self.alternatives(before, after, at, depth)
+                yield from self.compare_alternatives(before, after, path, depth)
 
-    def alternatives(self, before: list[Any], after: list[Any], at: str, depth: int) -> Iterator[Turn]:
+    def compare_alternatives(
+        self, before: list[Any], after: list[Any], path: str, depth: int
+    ) -> Iterator[SchemaChange]:
         """Match alternatives by their content, and the others by position."""
-        known = {_text(each) for each in before} & {_text(each) for each in after}
-        left = [each for each in before if _text(each) not in known]
-        right = [each for each in after if _text(each) not in known]
-        for one, other in zip(left, right, strict=False):
-            yield from self.compare(one, other, at, depth + 1)
-        if len(left) > len(right):
-            yield Turn(f"{at or 'the whole'} has {len(left) - len(right)} form(s) less", narrows=True)
-        if len(right) > len(left):
-            yield Turn(f"{at or 'the whole'} has {len(right) - len(left)} form(s) more", widens=True)
-        if known:
+        unchanged = {_to_json(form) for form in before} & {_to_json(form) for form in after}
+        old_only = [form for form in before if _to_json(form) not in unchanged]
+        new_only = [form for form in after if _to_json(form) not in unchanged]
+        for old, new in zip(old_only, new_only, strict=False):
+            yield from self.compare(old, new, path, depth + 1)
+        if len(old_only) > len(new_only):
+            yield SchemaChange(f"{path or 'the whole'} has {len(old_only) - len(new_only)} form(s) less", narrows=True)
+        if len(new_only) > len(old_only):
+            yield SchemaChange(f"{path or 'the whole'} has {len(new_only) - len(old_only)} form(s) more", widens=True)
+        if unchanged:
             # The target of an unchanged reference may have changed.
-            both = {_text(each): each for each in after}
-            for each in before:
-                if _text(each) in known:
-                    yield from self.compare(each, both[_text(each)], at, depth + 1)
+            new_by_text = {_to_json(form): form for form in after}
+            for form in before:
+                if _to_json(form) in unchanged:
+                    yield from self.compare(form, new_by_text[_to_json(form)], path, depth + 1)
 
 
 def _is_schema(value: Any) -> bool:
@@ -168,7 +176,7 @@ def _follow(definitions: Definitions, schema: Any) -> Any:
     return schema if target is None else target
 
 
-def _plain(definitions: Definitions, schema: Any) -> dict[str, Any]:
+def _flatten(definitions: Definitions, schema: Any) -> dict[str, Any]:
     """Merge a schema with its references and its `allOf`. Constraints that can't be merged remain in `allOf`."""
     merged: dict[str, Any] = {}
     parts, seen = [schema], {id(schema)}
@@ -178,7 +186,7 @@ def _plain(definitions: Definitions, schema: Any) -> dict[str, Any]:
         if not isinstance(part, dict):
             continue
         target = _follow(definitions, part)
-        for inner in (target, *listed(part, "allOf")):
+        for inner in (target, *get_list(part, "allOf")):
             if id(inner) not in seen:
                 seen.add(id(inner))
                 parts.append(inner)
@@ -201,88 +209,92 @@ def _merge_keyword(merged: dict[str, Any], keyword: str, value: Any) -> None:
         merged.setdefault("allOf", []).append({keyword: value})
 
 
-def _required(schema: dict[str, Any]) -> set[str]:
-    return {each for each in listed(schema, "required") if isinstance(each, str)}
+def _get_required(schema: dict[str, Any]) -> set[str]:
+    return {name for name in get_list(schema, "required") if isinstance(name, str)}
 
 
-def _types(was: dict[str, Any], now: dict[str, Any], name: str) -> Iterator[Turn]:
-    before, after = _allowed(was), _allowed(now)
+def _compare_types(old: dict[str, Any], new: dict[str, Any], name: str) -> Iterator[SchemaChange]:
+    before, after = _get_allowed_types(old), _get_allowed_types(new)
     if before == after:
         return
-    lost, gained = _beyond(before, after), _beyond(after, before)
-    yield Turn(f"{name} is {_spoken(after)}, no longer {_spoken(before)}", bool(lost), bool(gained))
+    lost, gained = _subtract_types(before, after), _subtract_types(after, before)
+    yield SchemaChange(f"{name} is {_format_types(after)}, no longer {_format_types(before)}", bool(lost), bool(gained))
 
 
-def _allowed(schema: dict[str, Any]) -> frozenset[str]:
-    stated = schema.get("type")
-    if isinstance(stated, str):
-        return frozenset({stated})
-    return frozenset(each for each in listed(schema, "type") if isinstance(each, str)) or _TYPES
+def _get_allowed_types(schema: dict[str, Any]) -> frozenset[str]:
+    declared_type = schema.get("type")
+    if isinstance(declared_type, str):
+        return frozenset({declared_type})
+    return frozenset(name for name in get_list(schema, "type") if isinstance(name, str)) or _TYPES
 
 
-def _beyond(these: frozenset[str], those: frozenset[str]) -> frozenset[str]:
-    """Return the types in `these` that `those` do not allow. Every integer is also a number."""
-    wider = those | {"integer"} if "number" in those else those
-    return these - wider
+def _subtract_types(types: frozenset[str], allowed: frozenset[str]) -> frozenset[str]:
+    """Return the types in `types` that `allowed` do not allow. Every integer is also a number."""
+    wider = allowed | {"integer"} if "number" in allowed else allowed
+    return types - wider
 
 
-def _spoken(types: frozenset[str]) -> str:
+def _format_types(types: frozenset[str]) -> str:
     return "anything" if types == _TYPES else " or ".join(sorted(types))
 
 
-def _values(was: dict[str, Any], now: dict[str, Any], name: str) -> Iterator[Turn]:
-    before, after = _choices(was), _choices(now)
+def _compare_values(old: dict[str, Any], new: dict[str, Any], name: str) -> Iterator[SchemaChange]:
+    before, after = _get_choices(old), _get_choices(new)
     if before is None and after is None:
         return
     if before is None or after is None:
-        what = f"{name} is now one of {_listed(after or {})}" if before is None else f"{name} may be any value now"
-        yield Turn(what, narrows=before is None, widens=after is None)
+        what = (
+            f"{name} is now one of {_format_values(after or {})}" if before is None else f"{name} may be any value now"
+        )
+        yield SchemaChange(what, narrows=before is None, widens=after is None)
         return
-    if gone := {key: value for key, value in before.items() if key not in after}:
-        yield Turn(f"{name} may no longer be {_listed(gone)}", narrows=True)
-    if come := {key: value for key, value in after.items() if key not in before}:
-        yield Turn(f"{name} may now be {_listed(come)}", widens=True)
+    if removed := {key: value for key, value in before.items() if key not in after}:
+        yield SchemaChange(f"{name} may no longer be {_format_values(removed)}", narrows=True)
+    if added := {key: value for key, value in after.items() if key not in before}:
+        yield SchemaChange(f"{name} may now be {_format_values(added)}", widens=True)
 
 
-def _choices(schema: dict[str, Any]) -> dict[str, Any] | None:
+def _get_choices(schema: dict[str, Any]) -> dict[str, Any] | None:
     values = [schema["const"]] if "const" in schema else schema.get("enum")
-    return {_text(each): each for each in values} if isinstance(values, list) else None
+    return {_to_json(value): value for value in values} if isinstance(values, list) else None
 
 
-def _listed(values: dict[str, Any]) -> str:
-    shown = [each if isinstance(each, str) else key for key, each in values.items()]
-    return ", ".join(each[:40] for each in shown[:6]) + (f" and {len(shown) - 6} more" if len(shown) > 6 else "")
+def _format_values(values: dict[str, Any]) -> str:
+    labels = [value if isinstance(value, str) else key for key, value in values.items()]
+    return ", ".join(label[:40] for label in labels[:6]) + (f" and {len(labels) - 6} more" if len(labels) > 6 else "")
 
 
-def _bounds(was: dict[str, Any], now: dict[str, Any], name: str) -> Iterator[Turn]:
-    for keyword, words in _MIN_KEYWORDS:
-        yield from _bound(was.get(keyword), now.get(keyword), f"{name}: {words}", more_narrows=True)
-    for keyword, words in _MAX_KEYWORDS:
-        yield from _bound(was.get(keyword), now.get(keyword), f"{name}: {words}", more_narrows=False)
-    for keyword, words in _FORMS:
-        one, other = was.get(keyword), now.get(keyword)
-        if one != other:
-            shown = " → ".join("none" if each is None else str(each)[:80] for each in (one, other))
-            yield Turn(f"{name}: {words} {shown}", narrows=other is not None, widens=one is not None)
-    if now.get("uniqueItems", False) is not was.get("uniqueItems", False):
-        is_now = now.get("uniqueItems") is True
-        yield Turn(f"{name}: items {'must' if is_now else 'need not'} differ", narrows=is_now, widens=not is_now)
+def _compare_bounds(old: dict[str, Any], new: dict[str, Any], name: str) -> Iterator[SchemaChange]:
+    for keyword, label in _MIN_KEYWORDS:
+        yield from _compare_bound(old.get(keyword), new.get(keyword), f"{name}: {label}", more_narrows=True)
+    for keyword, label in _MAX_KEYWORDS:
+        yield from _compare_bound(old.get(keyword), new.get(keyword), f"{name}: {label}", more_narrows=False)
+    for keyword, label in _FORMS:
+        before, after = old.get(keyword), new.get(keyword)
+        if before != after:
+            transition = " → ".join("none" if value is None else str(value)[:80] for value in (before, after))
+            yield SchemaChange(f"{name}: {label} {transition}", narrows=after is not None, widens=before is not None)
+    if new.get("uniqueItems", False) is not old.get("uniqueItems", False):
+        is_unique = new.get("uniqueItems") is True
+        yield SchemaChange(
+            f"{name}: items {'must' if is_unique else 'need not'} differ", narrows=is_unique, widens=not is_unique
+        )
 
 
-def _bound(was: Any, now: Any, what: str, *, more_narrows: bool) -> Iterator[Turn]:
-    if was == now or not all(each is None or _is_number(each) for each in (was, now)):
+def _compare_bound(old: Any, new: Any, label: str, *, more_narrows: bool) -> Iterator[SchemaChange]:
+    if old == new or not all(bound is None or _is_number(bound) for bound in (old, new)):
         return
-    shown = " → ".join("none" if each is None else f"{each:,}" for each in (was, now))
-    if was is None or now is None:
-        yield Turn(f"{what} {shown}", narrows=was is None, widens=now is None)
+    transition = " → ".join("none" if bound is None else f"{bound:,}" for bound in (old, new))
+    if old is None or new is None:
+        yield SchemaChange(f"{label} {transition}", narrows=old is None, widens=new is None)
     else:
-        narrows = (now > was) is more_narrows
-        yield Turn(f"{what} {shown}", narrows=narrows, widens=not narrows)
+        narrows = (new > old) is more_narrows
+        yield SchemaChange(f"{label} {transition}", narrows=narrows, widens=not narrows)
 
 
 def _is_number(value: Any) -> bool:
     return isinstance(value, int | float) and not isinstance(value, bool)
 
 
-def _text(value: Any) -> str:
+def _to_json(value: Any) -> str:
     return json.dumps(value, sort_keys=True)

@@ -25,16 +25,16 @@ MAX_SIZE = 50_000
 MAX_DEPTH = 40
 """The maximum depth. It keeps the recursion of the validator far below Python's limit, whatever the caller's depth."""
 MAX_STEPS = 20_000
-MAX_STEPS_IN_ALL = 20_000
+MAX_TOTAL_STEPS = 20_000
 """The maximum number of steps for all comparisons in one record."""
-MAX_NODES_IN_ALL = 5_000
+MAX_TOTAL_NODES = 5_000
 """The maximum number of names in all validated schemas of one record. The largest real API seen has 4,400."""
 MAX_ERRORS = 200
-MAX_TOLD = 3
+MAX_REPORTED = 3
 MAX_PATTERN_LENGTH = 500
 MAX_MATCHED_LENGTH = 256
 _DATA = ("const", "enum", "default", "examples", "example")
-_left: ContextVar[list[int]] = ContextVar("steps left")
+_remaining_steps: ContextVar[list[int]] = ContextVar("steps left")
 
 
 @dataclass(slots=True)
@@ -43,17 +43,17 @@ class Budget:
     record.
     """
 
-    nodes: int = MAX_NODES_IN_ALL
-    steps: int = MAX_STEPS_IN_ALL
+    nodes: int = MAX_TOTAL_NODES
+    steps: int = MAX_TOTAL_STEPS
     affordable: dict[str, bool] = field(default_factory=dict)
-    compared: "dict[tuple[str, str, str], Comparison]" = field(default_factory=dict)
+    comparisons: "dict[tuple[str, str, str], Comparison]" = field(default_factory=dict)
 
 
 _budget: ContextVar[Budget | None] = ContextVar("budget", default=None)
 
 
 @contextmanager
-def bounded(nodes: int = MAX_NODES_IN_ALL, steps: int = MAX_STEPS_IN_ALL) -> Iterator[None]:
+def limit_validation(nodes: int = MAX_TOTAL_NODES, steps: int = MAX_TOTAL_STEPS) -> Iterator[None]:
     """Apply these limits to all schemas that are validated within this context, usually those of one record."""
     token = _budget.set(Budget(nodes, steps))
     try:
@@ -63,7 +63,7 @@ def bounded(nodes: int = MAX_NODES_IN_ALL, steps: int = MAX_STEPS_IN_ALL) -> Ite
 
 
 @dataclass(frozen=True, slots=True)
-class Read:
+class ParseResult:
     """Parsed JSON: its value, or the problem."""
 
     value: Any = None
@@ -71,29 +71,29 @@ class Read:
     fix: str = ""
 
 
-class TooMuch(Exception):
+class TooManySteps(Exception):
     """The validation exceeds the maximum number of steps."""
 
 
 @lru_cache(maxsize=512)
-def read(text: str) -> Read:
+def read(text: str) -> ParseResult:
     """Parse the JSON in a field."""
     try:
-        return Read(parse_untrusted(text, "json", max_bytes=800_000))
-    except InvalidRecord as refused:
-        return Read(problem=refused.problems[0].message, fix=refused.problems[0].fix)
+        return ParseResult(parse_untrusted(text, "json", max_bytes=800_000))
+    except InvalidRecord as error:
+        return ParseResult(problem=error.problems[0].message, fix=error.problems[0].fix)
 
 
-def schema_hash(text: str) -> str:
+def hash_schema(text: str) -> str:
     """Return the SHA-256 hash of a JSON Schema, ignoring its formatting. For invalid JSON, hash the text itself."""
-    found = read(text)
-    said = text if found.problem else json.dumps(found.value, sort_keys=True, separators=(",", ":"))
-    return hashlib.sha256(said.encode()).hexdigest()
+    parsed = read(text)
+    canonical = text if parsed.problem else json.dumps(parsed.value, sort_keys=True, separators=(",", ":"))
+    return hashlib.sha256(canonical.encode()).hexdigest()
 
 
-def flaw(text: str) -> str:
+def find_problem(text: str) -> str:
     """Return why valid JSON is not a valid JSON Schema, or an empty string if it is valid or too large to check."""
-    return _flaw(text) if _affords_nodes(text) else ""
+    return _check_schema(text) if _affords_nodes(text) else ""
 
 
 def _affords_nodes(text: str) -> bool:
@@ -107,7 +107,7 @@ def _affords_nodes(text: str) -> bool:
 
 
 @lru_cache(maxsize=512)
-def _flaw(text: str) -> str:
+def _check_schema(text: str) -> str:
     schema = read(text).value
     if not isinstance(schema, dict | bool):
         return "A schema is an object, or true or false."
@@ -116,73 +116,75 @@ def _flaw(text: str) -> str:
     try:
         Draft202012Validator.check_schema(schema)
     except SchemaError as error:
-        return f"{error.json_path}: {_short(error.message)}{_other_draft(schema)}"
+        return f"{error.json_path}: {_truncate(error.message)}{_describe_other_draft(schema)}"
     except (RecursionError, OverflowError):
         return "It is nested too deep, or a pattern repeats too often, to be checked."
-    return next(_dangling(schema), "")
+    return next(_find_dangling_references(schema), "")
 
 
-def _other_draft(schema: Any) -> str:
+def _describe_other_draft(schema: Any) -> str:
     """Return a remark if a schema uses another draft, which explains most of its problems."""
-    named = schema.get("$schema") if isinstance(schema, dict) else None
-    if not isinstance(named, str) or "2020-12" in named:
+    draft = schema.get("$schema") if isinstance(schema, dict) else None
+    if not isinstance(draft, str) or "2020-12" in draft:
         return ""
-    return f" It names {_short(named)}, and is read as 2020-12."
+    return f" It names {_truncate(draft)}, and is read as 2020-12."
 
 
 def is_too_large(text: str) -> bool:
     """Whether a schema or example is too large to be validated."""
-    return len(text) > MAX_SIZE or _depth(read(text).value) > MAX_DEPTH
+    return len(text) > MAX_SIZE or _measure_depth(read(text).value) > MAX_DEPTH
 
 
-def _depth(value: Any) -> int:
+def _measure_depth(value: Any) -> int:
     depth, level = 0, [value]
-    while level := [inner for each in level for inner in _inner(each)]:
+    while level := [child for node in level for child in _list_children(node)]:
         depth += 1
     return depth
 
 
-def _inner(value: Any) -> list[Any]:
+def _list_children(value: Any) -> list[Any]:
     if isinstance(value, dict):
         return list(value.values())
     return value if isinstance(value, list) else []
 
 
-def remote_references(schema: Any) -> list[str]:
+def list_remote_references(schema: Any) -> list[str]:
     """Return references to other documents, which may not be accessible, without duplicates."""
-    known = {each["$id"] for each in subschemas(schema) if isinstance(each.get("$id"), str)}
-    found = dict.fromkeys(each for each in _references(schema) if not each.startswith("#"))
+    local_ids = {subschema["$id"] for subschema in iter_subschemas(schema) if isinstance(subschema.get("$id"), str)}
+    references = dict.fromkeys(ref for ref in _iter_references(schema) if not ref.startswith("#"))
     return [
-        each for each in found if each.split("#")[0] not in known and not each.startswith("https://json-schema.org/")
+        ref
+        for ref in references
+        if ref.split("#")[0] not in local_ids and not ref.startswith("https://json-schema.org/")
     ]
 
 
-def patterns(schema: Any) -> Iterator[str]:
+def iter_patterns(schema: Any) -> Iterator[str]:
     """Yield every regular expression in a schema."""
-    for each in subschemas(schema):
-        if isinstance(each.get("pattern"), str):
-            yield each["pattern"]
-        if isinstance(each.get("patternProperties"), dict):
-            yield from each["patternProperties"]
+    for subschema in iter_subschemas(schema):
+        if isinstance(subschema.get("pattern"), str):
+            yield subschema["pattern"]
+        if isinstance(subschema.get("patternProperties"), dict):
+            yield from subschema["patternProperties"]
 
 
-def properties(schema: Any) -> Iterator[tuple[str, Any]]:
+def iter_properties(schema: Any) -> Iterator[tuple[str, Any]]:
     """Yield every named property of a schema with its own schema, at all levels."""
-    for each in subschemas(schema):
-        if isinstance(each.get("properties"), dict):
-            yield from each["properties"].items()
+    for subschema in iter_subschemas(schema):
+        if isinstance(subschema.get("properties"), dict):
+            yield from subschema["properties"].items()
 
 
-def subschemas(schema: Any) -> Iterator[dict[str, Any]]:
+def iter_subschemas(schema: Any) -> Iterator[dict[str, Any]]:
     """Yield every object in a schema that can be a schema itself, but not the values of examples and enums."""
-    waiting = [schema]
-    while waiting:
-        each = waiting.pop()
-        if isinstance(each, dict):
-            yield each
-            waiting.extend(reversed([value for name, value in each.items() if name not in _DATA]))
-        elif isinstance(each, list):
-            waiting.extend(reversed(each))
+    stack = [schema]
+    while stack:
+        node = stack.pop()
+        if isinstance(node, dict):
+            yield node
+            stack.extend(reversed([value for name, value in node.items() if name not in _DATA]))
+        elif isinstance(node, list):
+            stack.extend(reversed(node))
 
 
 def is_risky(pattern: str) -> bool:
@@ -230,45 +232,51 @@ def compare(schema_text: str, example_text: str, part: str = "") -> Comparison:
     budget, key = _budget.get(), (schema_text, example_text, part)
     if budget is None:
         return _compare(*key)[0]
-    if key not in budget.compared:
+    if key not in budget.comparisons:
         affordable = _affords_nodes(schema_text) and budget.steps > 0
-        found, steps = _compare(*key) if affordable else (Comparison(is_unchecked=True), 0)
+        comparison, steps = _compare(*key) if affordable else (Comparison(is_unchecked=True), 0)
         budget.steps -= steps
-        budget.compared[key] = found
-    return budget.compared[key]
+        budget.comparisons[key] = comparison
+    return budget.comparisons[key]
 
 
-def held(
-    schema_text: str, value: Any, steps: int = MAX_STEPS, *, told: Callable[[ValidationError], str] | None = None
+def validate_value(
+    schema_text: str,
+    value: Any,
+    steps: int = MAX_STEPS,
+    *,
+    format_error: Callable[[ValidationError], str] | None = None,
 ) -> tuple[Comparison, int]:
     """Validate a value, and return the result with the number of steps it took. The value is not cached.
 
-    `told` formats an error. By default, messages quote the value.
+    `format_error` formats an error. By default, messages quote the value.
     """
-    if is_too_large(schema_text) or _depth(value) > MAX_DEPTH:
+    if is_too_large(schema_text) or _measure_depth(value) > MAX_DEPTH:
         return Comparison(is_unchecked=True), 0
     schema = read(schema_text).value
-    left = [steps]
-    token = _left.set(left)
+    remaining = [steps]
+    token = _remaining_steps.set(remaining)
     try:
-        errors = list(itertools.islice(_Bounded(schema, registry=SPECIFICATIONS).iter_errors(value), MAX_ERRORS))
-    except (TooMuch, RecursionError):
+        errors = list(
+            itertools.islice(_BoundedValidator(schema, registry=SPECIFICATIONS).iter_errors(value), MAX_ERRORS)
+        )
+    except (TooManySteps, RecursionError):
         return Comparison(is_unchecked=True), steps
     except Unresolvable:
-        return Comparison(), steps - left[0]  # the schema itself is invalid, which is reported separately
+        return Comparison(), steps - remaining[0]  # the schema itself is invalid, which is reported separately
     finally:
-        _left.reset(token)
-    errors.sort(key=lambda each: list(map(str, each.path)))
-    said = tuple(dict.fromkeys((told or _said)(each) for each in errors))
-    return Comparison(said[:MAX_TOLD], len(said[MAX_TOLD:])), steps - left[0]
+        _remaining_steps.reset(token)
+    errors.sort(key=lambda error: list(map(str, error.path)))
+    messages = tuple(dict.fromkeys((format_error or _describe_error)(error) for error in errors))
+    return Comparison(messages[:MAX_REPORTED], len(messages[MAX_REPORTED:])), steps - remaining[0]
 
 
-def unquoted(error: ValidationError, *, hides: Callable[[Sequence[str | int]], bool]) -> str:
+def describe_without_value(error: ValidationError, *, hides: Callable[[Sequence[str | int]], bool]) -> str:
     """Describe an error by its path and keyword, without the value. Paths within hidden values are cut off."""
     nearest = best_match(iter([error])) or error
     steps = list(nearest.absolute_path)
-    shown = next((end for end in range(1, len(steps) + 1) if hides(steps[:end])), len(steps))
-    place = ValidationError("", path=steps[:shown]).json_path
+    visible_depth = next((end for end in range(1, len(steps) + 1) if hides(steps[:end])), len(steps))
+    place = ValidationError("", path=steps[:visible_depth]).json_path
     return f"{place}: does not match “{nearest.validator}” of the schema"
 
 
@@ -278,26 +286,26 @@ def _compare(schema_text: str, example_text: str, part: str) -> tuple[Comparison
     if is_too_large(schema_text) or is_too_large(example_text):
         return Comparison(is_unchecked=True), 0
     example = read(example_text).value
-    return held(schema_text, example[part] if part else example)
+    return validate_value(schema_text, example[part] if part else example)
 
 
-def _said(error: ValidationError) -> str:
+def _describe_error(error: ValidationError) -> str:
     """Describe an error with its path. If no alternative matches, describe the closest one."""
     nearest = best_match(iter([error])) or error
-    return f"{nearest.json_path}: {_short(nearest.message)}"
+    return f"{nearest.json_path}: {_truncate(nearest.message)}"
 
 
-def _short(text: str) -> str:
+def _truncate(text: str) -> str:
     return text if len(text) <= 160 else f"{text[:157]}…"
 
 
-def named(schema: Any, name: str) -> dict[str, Any]:
+def get_object(schema: Any, name: str) -> dict[str, Any]:
     """Return the object under a keyword, or an empty one if there is none."""
     value = schema.get(name) if isinstance(schema, dict) else None
     return value if isinstance(value, dict) else {}
 
 
-def listed(schema: Any, name: str) -> list[Any]:
+def get_list(schema: Any, name: str) -> list[Any]:
     """Return the list under a keyword, or an empty one if there is none."""
     value = schema.get(name) if isinstance(schema, dict) else None
     return value if isinstance(value, list) else []
@@ -309,10 +317,10 @@ class Definitions:
     def __init__(self, schema: Any) -> None:
         self._root = schema
         self._anchors = {
-            each[key]: each
-            for each in subschemas(schema)
+            subschema[key]: subschema
+            for subschema in iter_subschemas(schema)
             for key in ("$anchor", "$dynamicAnchor")
-            if isinstance(each.get(key), str)
+            if isinstance(subschema.get(key), str)
         }
 
     def at(self, reference: str) -> Any:
@@ -322,17 +330,17 @@ class Definitions:
             return None
         if not fragment.startswith("/"):
             return self._root if fragment == "" else self._anchors.get(fragment)
-        here = self._root
+        node = self._root
         for step in fragment[1:].split("/"):
             name = step.replace("~1", "/").replace("~0", "~").replace("%25", "%")
-            if isinstance(here, list):
-                here = dict(zip(map(str, range(len(here))), here, strict=True))
-            if not isinstance(here, dict) or name not in here:
+            if isinstance(node, list):
+                node = dict(zip(map(str, range(len(node))), node, strict=True))
+            if not isinstance(node, dict) or name not in node:
                 return None
-            here = here[name]
-        return here
+            node = node[name]
+        return node
 
-    def followed(self, schema: Any) -> tuple[Any, tuple[str, ...]]:
+    def follow(self, schema: Any) -> tuple[Any, tuple[str, ...]]:
         """Return the schema at the end of a chain of references, merged with the keywords next to them, and the
         references.
         """
@@ -340,25 +348,25 @@ class Definitions:
         while isinstance(schema, dict) and isinstance(schema.get("$ref"), str) and schema["$ref"] not in chain:
             reference = schema["$ref"]
             chain.append(reference)
-            beside = {name: value for name, value in schema.items() if name != "$ref"}
+            siblings = {name: value for name, value in schema.items() if name != "$ref"}
             target = self.at(reference)
-            schema = {**target, **beside} if isinstance(target, dict) else beside
+            schema = {**target, **siblings} if isinstance(target, dict) else siblings
         return schema, tuple(chain)
 
 
-def _dangling(schema: Any) -> Iterator[str]:
+def _find_dangling_references(schema: Any) -> Iterator[str]:
     definitions = Definitions(schema)
-    has_own_base = any(isinstance(each.get("$id"), str) for each in subschemas(schema))
-    for reference in _references(schema):
+    has_own_base = any(isinstance(subschema.get("$id"), str) for subschema in iter_subschemas(schema))
+    for reference in _iter_references(schema):
         if reference.startswith("#") and not has_own_base and definitions.at(reference) is None:
-            yield f"The reference {_short(reference)} can't be resolved."
+            yield f"The reference {_truncate(reference)} can't be resolved."
 
 
-def _references(schema: Any) -> Iterator[str]:
-    for each in subschemas(schema):
+def _iter_references(schema: Any) -> Iterator[str]:
+    for subschema in iter_subschemas(schema):
         for key in ("$ref", "$dynamicRef"):
-            if isinstance(each.get(key), str):
-                yield each[key]
+            if isinstance(subschema.get(key), str):
+                yield subschema[key]
 
 
 def _matches(pattern: str, text: str) -> bool:
@@ -367,68 +375,80 @@ def _matches(pattern: str, text: str) -> bool:
         len(text) > MAX_MATCHED_LENGTH
         or len(pattern) > MAX_PATTERN_LENGTH
         or is_risky(pattern)
-        or _repeats(pattern) > 3
+        or _count_repeats(pattern) > 3
     ):
         return True
     return re.search(pattern, text) is not None
 
 
-def _repeats(pattern: str) -> int:
+def _count_repeats(pattern: str) -> int:
     return len(re.findall(r"(?<!\\)(?:[*+]|\{\d*,?\d*\})", pattern))
 
 
-def _pattern(validator: Any, pattern: str, instance: Any, schema: Any) -> Iterator[ValidationError]:
+def _check_pattern(validator: Any, pattern: str, instance: Any, schema: Any) -> Iterator[ValidationError]:
     if isinstance(instance, str) and not _matches(pattern, instance):
         yield ValidationError(f"{instance!r} does not match {pattern!r}")
 
 
-def _pattern_properties(validator: Any, named: dict[str, Any], instance: Any, schema: Any) -> Iterator[ValidationError]:
+def _check_pattern_properties(
+    validator: Any, by_pattern: dict[str, Any], instance: Any, schema: Any
+) -> Iterator[ValidationError]:
     if isinstance(instance, dict):
-        for pattern, subschema in named.items():
+        for pattern, subschema in by_pattern.items():
             for name, value in instance.items():
                 if _matches(pattern, name):
                     yield from validator.descend(value, subschema, path=name, schema_path=pattern)
 
 
-def _unique_items(validator: Any, wanted: bool, instance: Any, schema: Any) -> Iterator[ValidationError]:
+def _check_unique_items(validator: Any, must_be_unique: bool, instance: Any, schema: Any) -> Iterator[ValidationError]:
     """Compare items by their text, because the library compares all pairs if they cannot be sorted."""
-    if wanted and isinstance(instance, list) and len({_text(each) for each in instance}) < len(instance):
+    if (
+        must_be_unique
+        and isinstance(instance, list)
+        and len({_to_json(element) for element in instance}) < len(instance)
+    ):
         yield ValidationError("has an item twice")
 
 
-def _text(value: Any) -> str:
+def _to_json(value: Any) -> str:
     return json.dumps(value, sort_keys=True)
 
 
-def _additional_properties(validator: Any, wanted: Any, instance: Any, schema: Any) -> Iterator[ValidationError]:
+def _check_additional_properties(
+    validator: Any, extra_schema: Any, instance: Any, schema: Any
+) -> Iterator[ValidationError]:
     """Replaces the library's check, which also matches patterns and could take forever with a risky one."""
     if not isinstance(instance, dict):
         return
-    known, named = schema.get("properties", {}), schema.get("patternProperties", {})
-    extra = [name for name in instance if name not in known and not any(_matches(each, name) for each in named)]
+    properties, patterns = schema.get("properties", {}), schema.get("patternProperties", {})
+    extra = [
+        name for name in instance if name not in properties and not any(_matches(regex, name) for regex in patterns)
+    ]
     for name in extra:
-        if wanted is False:
+        if extra_schema is False:
             yield ValidationError(f"{name!r} is not among the properties")
         else:
-            yield from validator.descend(instance[name], wanted, path=name)
+            yield from validator.descend(instance[name], extra_schema, path=name)
 
 
-def _counted(keyword: Callable[..., Any]) -> Callable[..., Any]:
+def _count_steps(keyword: Callable[..., Any]) -> Callable[..., Any]:
     def check(validator: Any, value: Any, instance: Any, schema: Any) -> Any:
-        left = _left.get()
-        left[0] -= 1
-        if left[0] < 0:
-            raise TooMuch
+        remaining = _remaining_steps.get()
+        remaining[0] -= 1
+        if remaining[0] < 0:
+            raise TooManySteps
         return keyword(validator, value, instance, schema)
 
     return check
 
 
-_OWN = {
-    "pattern": _pattern,
-    "patternProperties": _pattern_properties,
-    "additionalProperties": _additional_properties,
-    "uniqueItems": _unique_items,
+_CUSTOM_KEYWORDS = {
+    "pattern": _check_pattern,
+    "patternProperties": _check_pattern_properties,
+    "additionalProperties": _check_additional_properties,
+    "uniqueItems": _check_unique_items,
 }
-_KEYWORDS = {name: _counted(keyword) for name, keyword in {**Draft202012Validator.VALIDATORS, **_OWN}.items()}
-_Bounded = extend(Draft202012Validator, _KEYWORDS)  # type: ignore[no-untyped-call]
+_KEYWORDS = {
+    name: _count_steps(keyword) for name, keyword in {**Draft202012Validator.VALIDATORS, **_CUSTOM_KEYWORDS}.items()
+}
+_BoundedValidator = extend(Draft202012Validator, _KEYWORDS)  # type: ignore[no-untyped-call]

@@ -7,11 +7,11 @@ MAX_LENGTH = 250_000
 """The maximum length, in characters, of all sources in a record. The longest real ones seen have 47,000."""
 
 
-def is_read(record: DesignRecord, definition: Definition) -> bool:
+def is_within_limit(record: DesignRecord, definition: Definition) -> bool:
     """Whether the sources up to and including this one are within the limit."""
-    left = MAX_LENGTH
+    remaining = MAX_LENGTH
     for contract in record.contracts:
-        left -= len(contract.definition.proto or "") + len(contract.definition.graphql or "")
+        remaining -= len(contract.definition.proto or "") + len(contract.definition.graphql or "")
         if contract.definition is definition:
             break
-    return left >= 0
+    return remaining >= 0

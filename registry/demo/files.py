@@ -107,7 +107,7 @@ def amended(document: Mapping[str, Any], changes: Mapping[str, Any]) -> dict[str
     """Return a copy of the document with the value at each pointer replaced, or added to its list."""
     whole: dict[str, Any] = _copy(document)
     for pointer, value in changes.items():
-        *way, last = pointers.steps(pointer)
+        *way, last = pointers.split(pointer)
         here: Any = whole
         for step in way:
             here = here[_index(here, step)] if step.startswith("[") else here.setdefault(step, {})

@@ -56,9 +56,9 @@ class Loss:
         """A short name of the part or value."""
         where = self.path.rpartition("].")[2]
         if where == self.path:
-            return self.contract or labels.field(where)
+            return self.contract or labels.format_field(where)
         part, _, name = where.rpartition(".")
-        return f"{labels.field(name)} timeout" if part == "timeouts" else labels.field(name)
+        return f"{labels.format_field(name)} timeout" if part == "timeouts" else labels.format_field(name)
 
 
 @dataclass(frozen=True, slots=True)
@@ -129,7 +129,10 @@ class Contract:
             return
         if path.endswith("retry.delays_ms"):
             said = said or self.waits_in_words()
-        words = said or f"{labels.field(path.rpartition('.')[2])}: {labels.setting(path.rpartition('.')[2], value)}"
+        words = (
+            said
+            or f"{labels.format_field(path.rpartition('.')[2])}: {labels.format_setting(path.rpartition('.')[2], value)}"
+        )
         # A later loss for the same value is more precise, and replaces the earlier one.
         pointer = f"{self.pointer}.{path}"
         self.losses = [each for each in self.losses if each.path != pointer]
@@ -141,13 +144,13 @@ class Contract:
 
     def assume(self, path: str, instead: str, said: str = "") -> None:
         """Record a value that the library assumes because the settings do not state one."""
-        said = said or f"{labels.field(path.rpartition('.')[2])}: not stated"
+        said = said or f"{labels.format_field(path.rpartition('.')[2])}: not stated"
         self.losses.append(Loss(f"{self.pointer}.{path}", said, instead, Severity.WARNING))
 
     def default(self, path: str, instead: str, severity: Severity = Severity.WARNING) -> None:
         """Record the library's default if the settings do not state the value."""
         if self.look(path) in (None, []):
-            words = f"{labels.field(path.rpartition('.')[2])}: not stated"
+            words = f"{labels.format_field(path.rpartition('.')[2])}: not stated"
             self.losses.append(Loss(f"{self.pointer}.{path}", words, instead, severity))
 
     def differ(self, path: str, instead: str, severity: Severity = Severity.WARNING) -> None:
@@ -169,7 +172,9 @@ class Contract:
             in_order = [name for name in known if name in named and not name.endswith("_action")]
             in_order += [name for name in named if name not in known]
             said = ", ".join(_briefly(name, named[name]) for name in in_order)
-            self.losses.append(Loss(f"{self.pointer}.{part}", f"{labels.field(part)}: {said}", instead, severity))
+            self.losses.append(
+                Loss(f"{self.pointer}.{part}", f"{labels.format_field(part)}: {said}", instead, severity)
+            )
 
     def lose_breaker_and_limits(self) -> None:
         self.lose_part("circuit_breaker", "Has no breaker.")
@@ -360,8 +365,8 @@ def _number(host: str) -> str | None:
 
 def _briefly(name: str, value: Any) -> str:
     """Add the name to a value such as `50 %`, but not to one such as `900 per minute`, which is clear without it."""
-    text = labels.setting(name, value)
-    return text if " per " in text else f"{labels.field(name).lower()} {text}"
+    text = labels.format_setting(name, value)
+    return text if " per " in text else f"{labels.format_field(name).lower()} {text}"
 
 
 def contracts(settings: Settings) -> list[Contract]:
@@ -373,7 +378,7 @@ def speaking(settings: Settings, library: str, speaks: Callable[[Contract], bool
     """Return the contracts that a library supports, and a loss for each of the others."""
     found = contracts(settings)
     left = [
-        Loss(each.pointer, labels.choice(each.protocol), f"{library} doesn't send it.", Severity.WARNING)
+        Loss(each.pointer, labels.format_choice(each.protocol), f"{library} doesn't send it.", Severity.WARNING)
         for each in found
         if not speaks(each)
     ]

@@ -6,7 +6,7 @@ from dataclasses import dataclass, replace
 from typing import Any, Literal
 
 from ..record import DesignRecord, labels, pointers
-from ..record.base import Duration, Part, unit_of
+from ..record.base import Duration, Part, get_unit
 from ..record.documents import dump
 from .code import says_the_same
 from .matching import match, moved
@@ -76,7 +76,7 @@ class _Place:
 
     def field(self, name: str, title: str) -> "_Place":
         label = f"{self.label} › {title}" if self.label else title
-        return _Place(pointers.under(self.path, name), pointers.under(self.was, name), label)
+        return _Place(pointers.join(self.path, name), pointers.join(self.was, name), label)
 
     def item(self, part: Part, step: str, was: str) -> "_Place":
         return _Place(self.path + step, self.was + was, f"{self.label} › {part.item_key or step.strip('[]')}")
@@ -108,7 +108,7 @@ def fields_of(part: type[Part]) -> tuple[FieldFacts, ...]:
             widget = "choice"
         elif info.annotation == Duration | None:
             widget = "duration"
-        found.append(FieldFacts(name, info.title or labels.field(name), unit_of(name, info), widget, language))
+        found.append(FieldFacts(name, info.title or labels.format_field(name), get_unit(name, info), widget, language))
     return tuple(found)
 
 
@@ -129,7 +129,7 @@ def _parts(old: Part, new: Part, at: _Place, *, besides: str | None = None) -> I
 
 
 def _items(old: tuple[Part, ...], new: tuple[Part, ...], at: _Place) -> Iterator[Change]:
-    old_steps, new_steps, pairs = pointers.item_steps(old), pointers.item_steps(new), match(old, new)
+    old_steps, new_steps, pairs = pointers.list_item_steps(old), pointers.list_item_steps(new), match(old, new)
     movers = moved(pairs)
     for index, part in enumerate(new):
         if index not in pairs:

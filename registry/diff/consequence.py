@@ -83,7 +83,7 @@ def span(
     note: str = "",
 ) -> Iterator[Consequence]:
     """Compare two ISO 8601 durations."""
-    lengths = (None if each is None else base.seconds(each) for each in (was, now))
+    lengths = (None if each is None else base.to_seconds(each) for each in (was, now))
     return quantity(about, what, *lengths, show=_in_words, path=path, more_is=longer_is, note=note)
 
 
@@ -120,7 +120,7 @@ def shown(value: float | None, show: Callable[[float], str]) -> str:
 
 
 def _in_words(seconds: float) -> str:
-    return base.in_words(f"PT{int(seconds)}S")
+    return base.format_duration(f"PT{int(seconds)}S")
 
 
 def crossed(wrong: tuple[bool, bool], begins: str, ceases: str, path: str, about: str = "") -> Iterator[Consequence]:
@@ -136,7 +136,7 @@ def time(ms: float) -> str:
     """Format milliseconds for display."""
     if ms < 1_000:
         return f"{ms:g} ms"
-    return f"{ms / 1_000:g} s" if ms < 120_000 else base.in_words(f"PT{round(ms / 1_000)}S")
+    return f"{ms / 1_000:g} s" if ms < 120_000 else base.format_duration(f"PT{round(ms / 1_000)}S")
 
 
 def count(number: float) -> str:
@@ -154,4 +154,4 @@ def said(value: str | bool) -> str:
     """Format a choice or boolean for display."""
     if isinstance(value, bool):
         return "yes" if value else "no"
-    return labels.choice(value)
+    return labels.format_choice(value)

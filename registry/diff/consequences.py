@@ -39,7 +39,7 @@ def weigh(old: DesignRecord | None, new: DesignRecord, changes: Iterable[Change]
 
 
 def _contracts(old: DesignRecord, new: DesignRecord) -> Iterator[Consequence]:
-    pairs, steps = match(old.contracts, new.contracts), pointers.item_steps(new.contracts)
+    pairs, steps = match(old.contracts, new.contracts), pointers.list_item_steps(new.contracts)
     for index, contract in enumerate(new.contracts):
         name, at = contract.name or "An unnamed contract", f"contracts{steps[index]}"
         now = Side(contract, contract.policy, new.sla.latency_p99_ms)

@@ -7,7 +7,7 @@ from typing import cast, get_args
 
 from ..definitions import graphql_effects, proto, schema_effects
 from ..definitions.effects import Effect
-from ..definitions.proto.effects import effects as proto_effects
+from ..definitions.proto.effects import list_effects as proto_effects
 from ..record import pointers
 from .changes import Change
 from .consequence import Consequence, Verdict
@@ -15,7 +15,7 @@ from .consequence import Consequence, Verdict
 MAX_EFFECTS = 40
 """The maximum number of effects that are listed for one definition. The verdict uses all of them."""
 _ITEM = r"\[(?:\\.|[^\]\\])*\]"
-_SCHEMAS: tuple[tuple[str, schema_effects.Changing], ...] = (
+_SCHEMAS: tuple[tuple[str, schema_effects.ChangedSide], ...] = (
     (rf"contracts{_ITEM}\.operations{_ITEM}\.request_schema", "read"),
     (rf"contracts{_ITEM}\.operations{_ITEM}\.responses{_ITEM}\.body_schema", "written"),
     (rf"contracts{_ITEM}\.definition\.frames{_ITEM}\.body_schema", "kept"),
@@ -48,9 +48,9 @@ def effects(change: Change) -> list[Effect] | None:
 def _compare_sources(kind: str, before: str, after: str) -> list[Effect] | None:
     """Cached, because a shared schema is copied into many operations, and pages ask several times for each change."""
     if kind == "graphql":
-        return graphql_effects.effects(before, after)
-    if kind in get_args(schema_effects.Changing):
-        return schema_effects.effects(before, after, cast("schema_effects.Changing", kind))
+        return graphql_effects.list_effects(before, after)
+    if kind in get_args(schema_effects.ChangedSide):
+        return schema_effects.list_effects(before, after, cast("schema_effects.ChangedSide", kind))
     old, new = proto.read(before).file, proto.read(after).file
     return None if old is None or new is None else proto_effects(old, new)
 
@@ -84,7 +84,7 @@ def _shorten(all_effects: list[Effect]) -> list[Effect]:
 
 def _place(path: str) -> tuple[str, str]:
     """Return the contract or event, and the definition in it: the names of its items and the body."""
-    steps = pointers.steps(path)
+    steps = pointers.split(path)
     names = [each.strip("[]") for each in steps if each.startswith("[")]
     words = [*names[1:], *filter(None, [_WORDS.get(steps[-1], "")])]
     return names[0], " ".join(words)

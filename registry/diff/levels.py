@@ -94,7 +94,7 @@ def _sooner(was: Metric, now: Metric) -> str:
 def _longer(was: Metric, now: Metric) -> str:
     if was.lasting is None or now.lasting is None:
         return ""
-    return "fires earlier" if base.seconds(now.lasting) < base.seconds(was.lasting) else "fires later"
+    return "fires earlier" if base.to_seconds(now.lasting) < base.to_seconds(was.lasting) else "fires later"
 
 
 def _condition(metric: Metric) -> str:

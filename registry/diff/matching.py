@@ -22,9 +22,9 @@ P = TypeVar("P", bound=Part)
 
 def match(old: Sequence[Part], new: Sequence[Part]) -> dict[int, int]:
     """Map the index of each item in `new` to the index of the same item in `old`, in the order of `new`."""
-    old_steps = {step: index for index, step in enumerate(pointers.item_steps(old))}
+    old_steps = {step: index for index, step in enumerate(pointers.list_item_steps(old))}
     pairs, unmatched = {}, {}
-    for index, step in enumerate(pointers.item_steps(new)):
+    for index, step in enumerate(pointers.list_item_steps(new)):
         if step in old_steps and not step.startswith("[#"):
             pairs[index] = old_steps.pop(step)
         else:
@@ -48,7 +48,7 @@ def sort_out(old: Sequence[P], new: Sequence[P]) -> tuple[list[Kept[P]], list[P]
     """
     if old == new:
         return [], [], []
-    pairs, steps = match(old, new), pointers.item_steps(new)
+    pairs, steps = match(old, new), pointers.list_item_steps(new)
     kept = [Kept(old[origin], new[index], steps[index]) for index, origin in pairs.items()]
     origins = set(pairs.values())
     come = [each for index, each in enumerate(new) if index not in pairs]

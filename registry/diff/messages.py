@@ -62,7 +62,9 @@ def _topic(was: Topic, now: Topic, name: str, at: str) -> Iterator[Consequence]:
     if was.name and now.name:
         yield from text("Topics", "messages travel on", was.name, now.name, path=f"{at}.name")
     note = (
-        f"a reader that is down for longer than {base.in_words(now.retention)} loses messages" if now.retention else ""
+        f"a reader that is down for longer than {base.format_duration(now.retention)} loses messages"
+        if now.retention
+        else ""
     )
     path = f"{at}.retention"
     yield from span(name, "messages are kept", was.retention, now.retention, path=path, longer_is="better", note=note)
@@ -115,7 +117,9 @@ def _deduplication(was: Deduplication, now: Deduplication) -> Iterator[Consequen
     for each in text(about, "duplicates are recognized by", was.strategy, now.strategy, path="deduplication.strategy"):
         ceased, began = now.strategy == "none", was.strategy == "none"
         yield replace(each, verdict="worse" if ceased else "better" if began else "neutral")
-    note = f"a duplicate that comes later than {base.in_words(now.window)} takes effect again" if now.window else ""
+    note = (
+        f"a duplicate that comes later than {base.format_duration(now.window)} takes effect again" if now.window else ""
+    )
     what, path = "messages are remembered for", "deduplication.window"
     yield from span(about, what, was.window, now.window, path=path, longer_is="better", note=note)
 
@@ -123,8 +127,8 @@ def _deduplication(was: Deduplication, now: Deduplication) -> Iterator[Consequen
 def _forgets_early(record: DesignRecord) -> bool:
     """Whether a topic retains messages for longer than its consumers remember their ids."""
     window = record.deduplication.window
-    kept = [base.seconds(each.retention) for each in record.topics if each.retention]
-    return window is not None and bool(kept) and max(kept) > base.seconds(window)
+    kept = [base.to_seconds(each.retention) for each in record.topics if each.retention]
+    return window is not None and bool(kept) and max(kept) > base.to_seconds(window)
 
 
 def _consistency(was: Consistency, now: Consistency) -> Iterator[Consequence]:
@@ -133,5 +137,5 @@ def _consistency(was: Consistency, now: Consistency) -> Iterator[Consequence]:
     what, path = "both sides may differ for", "consistency.max_lag_seconds"
     lags = was.max_lag_seconds, now.max_lag_seconds
     yield from quantity(
-        "Consistency", what, *lags, show=lambda each: base.in_words(f"PT{each}S"), path=path, more_is="worse"
+        "Consistency", what, *lags, show=lambda each: base.format_duration(f"PT{each}S"), path=path, more_is="worse"
     )

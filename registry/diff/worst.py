@@ -23,7 +23,7 @@ def worst_case(contract: Contract, environment: str = "") -> WorstCase:
 
 def longest_ms(policy: Policy) -> int | None:
     """Return the maximum duration of a call with all attempts and delays."""
-    times = [each for each in (policy.retry.longest_ms(), policy.timeouts.total_ms) if each is not None]
+    times = [each for each in (policy.retry.compute_longest_ms(), policy.timeouts.total_ms) if each is not None]
     return min(times, default=None)
 
 

@@ -4,7 +4,7 @@ from collections.abc import Callable
 from itertools import chain
 
 from ..record import DesignRecord
-from ..record.characters import visible
+from ..record.characters import reveal_hidden
 from . import cloudevents, ddl, definitions
 from .archives import zipped
 from .asyncapi import asyncapi
@@ -23,7 +23,7 @@ __all__ = ["ARCHIVE", "EVIDENCE", "EXPORTERS", "GROUPS", "CannotExport", "Export
 
 def _visible(write: Callable[..., str]) -> Callable[[DesignRecord, Cover], str]:
     """Show invisible characters by their code points in formats for readers. YAML and JSON have escapes for them."""
-    return lambda record, cover: visible(write(record, cover))
+    return lambda record, cover: reveal_hidden(write(record, cover))
 
 
 def _pdf(record: DesignRecord, cover: Cover) -> bytes:

@@ -5,7 +5,7 @@ from urllib.parse import urlsplit
 
 from ..definitions.paths import PARAMETER
 from ..record import DesignRecord
-from ..record.base import in_words
+from ..record.base import format_duration
 from ..record.contracts import Contract
 from ..record.events import Event
 from ..record.topics import Topic
@@ -50,7 +50,7 @@ def _about(topic: Topic) -> str:
         "Broker": topic.broker,
         "Partitions": topic.partitions,
         "Replication factor": topic.replication_factor,
-        "Retention": topic.retention and in_words(topic.retention),
+        "Retention": topic.retention and format_duration(topic.retention),
         "Key": topic.key,
         "Producer": topic.producer,
         "Consumer groups": ", ".join(topic.consumer_groups),

@@ -1,7 +1,7 @@
 """Exports the table in which consumers store the IDs of processed events. The SQL contains no text of users."""
 
 from ..record import DesignRecord
-from ..record.base import in_words, seconds
+from ..record.base import format_duration, to_seconds
 from .markdown import Cover
 
 POSTGRESQL = """\
@@ -48,4 +48,4 @@ def _script(record: DesignRecord, table: str, ago: str) -> str:
         return ""
     if not (window := record.deduplication.window):
         return table
-    return table + CLEAN_UP.format(window=in_words(window), before=ago.format(seconds(window)))
+    return table + CLEAN_UP.format(window=format_duration(window), before=ago.format(to_seconds(window)))

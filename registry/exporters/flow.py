@@ -5,7 +5,7 @@ from dataclasses import dataclass
 from typing import Literal
 
 from ..record import DesignRecord, labels
-from ..record.base import in_words
+from ..record.base import format_duration
 from ..record.contracts import Contract
 from ..record.events import Event
 from ..record.policy import CircuitBreaker, Retry
@@ -51,7 +51,7 @@ class Call:
     @property
     def protocol(self) -> str:
         """The display name of the contract's protocol."""
-        return labels.choice(self.contract.protocol) if self.contract.protocol else ""
+        return labels.format_choice(self.contract.protocol) if self.contract.protocol else ""
 
     @property
     def is_handed_over(self) -> bool:
@@ -199,7 +199,7 @@ class _Reader:
         contract = next((each for each in self.record.contracts if riding.get(each.name) is topic), None)
         links = [*self.readers(topic, events, contract), self.writer(topic, events, contract)]
         parts = f"{topic.partitions} partitions" if (topic.partitions or 0) > 1 else ""
-        kept = f"kept {in_words(topic.retention)}" if topic.retention else ""
+        kept = f"kept {format_duration(topic.retention)}" if topic.retention else ""
         dead = topic.dead_letter or (None if self.record.topics[1:] else self.record.topology.dead_letter_queue)
         details = tuple(each for each in (parts, kept) if each)
         return Channel(topic.name or "queue", topic.kind or "queue", details, tuple(links), dead)
@@ -247,7 +247,7 @@ class _Reader:
 
     def alert(self) -> str | None:
         channel = next((each.channel for each in self.record.monitoring.alert_routes if each.channel), None)
-        return self.record.topology.alert_system or (labels.choice(channel) if channel else None)
+        return self.record.topology.alert_system or (labels.format_choice(channel) if channel else None)
 
 
 def _together(channels: list[Channel]) -> list[Channel]:

@@ -134,8 +134,10 @@ def _errors(contract: Contract) -> dict[str, Any]:
     for row in contract.errors:
         covered = [status for status in range(100, 600) if row.covers(status)]
         hundreds = [first for first in range(100, 600, 100) if row.covers(first) and row.covers(first + 99)]
-        single = [each for each in covered if each // 100 * 100 not in hundreds and contract.error_for(each) is row]
-        words = filter(None, (row.code, row.action and labels.choice(row.action), row.notes))
+        single = [
+            each for each in covered if each // 100 * 100 not in hundreds and contract.find_error_row(each) is row
+        ]
+        words = filter(None, (row.code, row.action and labels.format_choice(row.action), row.notes))
         response = {"description": ". ".join(words)}
         found |= dict.fromkeys([*(f"{first // 100}XX" for first in hundreds), *map(str, single)], response)
     return found

@@ -89,7 +89,7 @@ def _request(operation: Operation) -> dict[str, Any] | None:
     if query and "{" not in query:
         request["query"] = {name: [value] for name, _, value in (each.partition("=") for each in query.split("&"))}
     if paths.PARAMETER.search(path):
-        rule = {"combine": "AND", "matchers": [{"match": "regex", "regex": f"^{paths.pattern(path)}$"}]}
+        rule = {"combine": "AND", "matchers": [{"match": "regex", "regex": f"^{paths.to_regex(path)}$"}]}
         request["matchingRules"] = {"path": rule}
     if (body := _loaded(operation.request_example)) is not None:
         request |= _body(body, JSON)

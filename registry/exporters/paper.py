@@ -8,7 +8,7 @@ from markdown_it import MarkdownIt
 from markdown_it.token import Token
 
 from ..record import DesignRecord
-from ..record.documents import content_hash
+from ..record.documents import hash_content
 from .glyphs import xml
 from .markdown import Cover, markdown
 from .saga import saga_svg
@@ -22,7 +22,7 @@ POLICY = "default-src 'none'; style-src 'unsafe-inline'; base-uri 'none'; form-a
 
 def paper(record: DesignRecord, cover: Cover) -> str:
     """Return the whole document, with the text of the Markdown export and SVG diagrams."""
-    seal = content_hash(record)
+    seal = hash_content(record)
     title = f"{cover.name} {cover.version}"
     tokens = parser().parse(markdown(record, cover))
     outline = _outline(tokens)

@@ -7,7 +7,7 @@ from typing import Any
 import yaml
 
 from ..record import DesignRecord
-from ..record.characters import escaped, is_plain
+from ..record.characters import escape_hidden, is_plain
 from ..record.documents import dump
 
 __all__ = ["as_json", "as_yaml", "json_text", "stated", "yaml_text"]
@@ -27,11 +27,11 @@ def yaml_text(record: DesignRecord) -> str:
 
 
 def as_json(value: Any) -> str:
-    return escaped(json.dumps(value, indent=2, ensure_ascii=False)) + "\n"
+    return escape_hidden(json.dumps(value, indent=2, ensure_ascii=False)) + "\n"
 
 
 def as_yaml(value: Any) -> str:
-    return escaped(yaml.dump(value, Dumper=_Dumper, sort_keys=False, allow_unicode=True, width=120))
+    return escape_hidden(yaml.dump(value, Dumper=_Dumper, sort_keys=False, allow_unicode=True, width=120))
 
 
 def stated(**fields: Any) -> dict[str, Any]:

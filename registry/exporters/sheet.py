@@ -2,7 +2,7 @@
 
 from collections.abc import Iterable
 
-from ..record.characters import visible
+from ..record.characters import reveal_hidden
 
 # If a cell starts with one of these characters, spreadsheet programs may treat it as a formula.
 RUNS = ("=", "+", "-", "@", "\t", "\r", "\n")
@@ -15,7 +15,7 @@ def line(cells: Iterable[object]) -> str:
 
 
 def _text(cell: object) -> str:
-    return "" if cell is None else visible(str(cell))
+    return "" if cell is None else reveal_hidden(str(cell))
 
 
 def _harmless(text: str) -> str:

@@ -5,7 +5,7 @@ from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 from typing import Any
 
-from .fitting import duration, iso, line, one_value
+from .fitting import duration, format_iso, line, one_value
 
 __all__ = ["Fact", "channel_facts", "group_of"]
 
@@ -55,7 +55,7 @@ def _kafka(settings: dict[str, Any]) -> Iterator[Fact]:
         place = ("topicConfiguration", name)
         if name == "retention.ms":
             milliseconds = _whole(value)
-            kept = iso(milliseconds // 1_000) if milliseconds is not None and milliseconds >= 0 else None
+            kept = format_iso(milliseconds // 1_000) if milliseconds is not None and milliseconds >= 0 else None
             endless = "Messages are kept forever, but a design record needs a duration." if milliseconds == -1 else ""
             yield Fact(place, "" if endless else "retention", endless or kept)
         else:
@@ -68,7 +68,7 @@ def _amqp(settings: dict[str, Any]) -> Iterator[Fact]:
     for holder in ("arguments", "x-arguments", "properties"):
         arguments = _dict(queue.get(holder))
         alive = _whole(arguments.get("x-message-ttl"))
-        yield Fact(("queue", holder), "retention", None if alive is None else iso(alive // 1_000))
+        yield Fact(("queue", holder), "retention", None if alive is None else format_iso(alive // 1_000))
         routed = line(arguments.get("x-dead-letter-routing-key")) or line(arguments.get("x-dead-letter-exchange"))
         yield Fact(("queue", holder), "dead_letter", routed)
 
@@ -77,7 +77,7 @@ def _sqs(settings: dict[str, Any]) -> Iterator[Fact]:
     queue = _dict(settings.get("queue"))
     yield Fact(("queue",), "name", line(queue.get("name")))
     kept = _whole(queue.get("messageRetentionPeriod"))
-    yield Fact(("queue",), "retention", None if kept is None else iso(kept))
+    yield Fact(("queue",), "retention", None if kept is None else format_iso(kept))
     target = _dict(_dict(queue.get("redrivePolicy")).get("deadLetterQueue"))
     own = _dict(settings.get("deadLetterQueue"))
     named = line(target.get("name")) or (line(target.get("arn")) or "").rpartition(":")[2] or line(own.get("name"))
@@ -91,7 +91,7 @@ def _pubsub(settings: dict[str, Any]) -> Iterator[Fact]:
 
 def _pulsar(settings: dict[str, Any]) -> Iterator[Fact]:
     minutes = _whole(_dict(settings.get("retention")).get("time"))
-    yield Fact(("retention",), "retention", iso(minutes * 60) if minutes and minutes > 0 else None)
+    yield Fact(("retention",), "retention", format_iso(minutes * 60) if minutes and minutes > 0 else None)
 
 
 def _jms(settings: dict[str, Any]) -> Iterator[Fact]:

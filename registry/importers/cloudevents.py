@@ -79,5 +79,5 @@ def example_made(event: dict[str, Any]) -> str | None:
     schema = event.get("data_schema")
     # Not validated here. Values that are invalid in a record are removed at the end of the import.
     described = Event.model_construct(type=event["type"], source=event["source"], data_schema=schema)
-    made = examples.made(described) if schema else None
+    made = examples.generate(described) if schema else None
     return None if made is None or len(made) > MAX_MADE_LENGTH or misfit(schema, made, "data") else made

@@ -6,7 +6,7 @@ from typing import Any
 from weakref import WeakKeyDictionary
 
 from ..record.base import MAX_LIST_LENGTH
-from ..record.characters import without
+from ..record.characters import remove_hidden
 from ..record.findings import InvalidRecord, Problem
 from .avro import as_json_schema, full_name
 from .base import Imported, Importer, ImportOptions, Ledger, Path, Role, by_names
@@ -199,7 +199,7 @@ def _avro_types(folder: Folder) -> dict[str, tuple[str, Any]]:
 
 def _types_in(folder: Folder, path: str) -> dict[str, Any]:
     with in_file(path):
-        value = read_source(without(folder.text(path)), is_one_of_many=True).value
+        value = read_source(remove_hidden(folder.text(path)), is_one_of_many=True).value
     return {full_name(each): each for each in list_of(value) or [value]}
 
 

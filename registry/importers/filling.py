@@ -3,7 +3,7 @@
 import re
 from typing import get_args
 
-from ..quantities import Unclear
+from ..quantities import UnclearQuantity
 from .base import Ledger
 from .blocks import plain
 from .parsed_values import Reader, Told
@@ -91,7 +91,7 @@ class Filling:
         question = f"{pointer}.{reads.field}" if isinstance(reads, Reader) else pointer
         try:
             values = reads(written)
-        except Unclear as unclear:
+        except UnclearQuantity as unclear:
             self.left(line, f"{shown} {unclear.message}: {plain(written)}. {unclear.fix}")
             self.questions.append(question)
             return None

@@ -10,7 +10,7 @@ from pydantic import TypeAdapter, ValidationError
 
 from .. import quantities
 from ..names import spelled
-from ..quantities import iso
+from ..quantities import format_iso
 from ..record import contracts
 from ..record.base import Url
 
@@ -18,7 +18,7 @@ __all__ = [
     "code",
     "dict_of",
     "duration",
-    "iso",
+    "format_iso",
     "kebab",
     "line",
     "list_of",
@@ -115,8 +115,8 @@ def code(value: Any) -> str | None:
 def duration(text: str) -> str | None:
     """Convert `7 days`, `1h 30m` or `P7D` to an ISO 8601 duration. Return None for invalid or ambiguous text."""
     try:
-        return quantities.duration(text)
-    except quantities.Unclear:
+        return quantities.parse_duration(text)
+    except quantities.UnclearQuantity:
         return None
 
 

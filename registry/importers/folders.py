@@ -90,7 +90,7 @@ class MainFile:
     def text(self, path: str) -> str:
         """Return the text of a file, which thereby becomes part of the description."""
         self.used.add(path)
-        return characters.without(self.folder.text(path))
+        return characters.remove_hidden(self.folder.text(path))
 
 
 def stem(path: str) -> str:

@@ -6,7 +6,7 @@ from collections.abc import Iterator
 from graphql.language import DocumentNode, Node, TypeDefinitionNode
 
 from ..definitions import graphql
-from ..definitions.flaws import Flawed
+from ..definitions.flaws import ParseError
 from .base import Imported, Importer, ImportOptions, Ledger, Path
 from .files import refuse
 from .fitting import kebab, line, unique
@@ -46,9 +46,9 @@ def read(text: str, asked: ImportOptions) -> Imported:
 
 def _parsed(text: str, path: str) -> DocumentNode:
     try:
-        return graphql.parsed(text)
-    except Flawed as flawed:
-        refuse(str(flawed), flawed.flaw.fix, path)
+        return graphql.parse_document(text)
+    except ParseError as flawed:
+        refuse(str(flawed), flawed.problem.fix, path)
 
 
 def _with_others(text: str, asked: ImportOptions) -> dict[str, str]:
@@ -86,9 +86,9 @@ def _ledger(files: dict[str, str]) -> Ledger:
 
 def _operations(document: DocumentNode, ledger: Ledger, at: str) -> Iterator[dict[str, str | None]]:
     taken: set[str] = set()
-    for each in graphql.operations(document):
+    for each in graphql.iter_operations(document):
         name = unique(kebab(each.name) or each.kind, taken)
-        shown = line(f"{each.kind} {graphql.signature(each)}") or each.kind
+        shown = line(f"{each.kind} {graphql.format_signature(each)}") or each.kind
         ledger.took((each.at.line, each.kind, each.name), f"{at}.operations[{name}]", shown)
         yield {"name": name, "summary": line(each.doc) or shown}
 
@@ -98,7 +98,7 @@ def _leave_unknown_types(document: DocumentNode, ledger: Ledger) -> None:
     for each in document.definitions:
         for field in getattr(each, "fields", None) or ():
             types = [field.type, *(argument.type for argument in getattr(field, "arguments", None) or ())]
-            for name in map(graphql.named, types):
+            for name in map(graphql.get_type_name, types):
                 if name not in graphql.BUILT_IN | declared:
                     ledger.left(_path(field, field.name.value), f"The type {name[:100]} is not declared in this file.")
 

@@ -6,8 +6,8 @@ import re
 from collections.abc import Iterator
 from typing import Any
 
-from ..quantities import Quantity, Unclear
-from ..quantities.rates import per_second
+from ..quantities import Quantity, UnclearQuantity
+from ..quantities.rates import parse_rate
 from .fitting import line, text_of
 from .retries import statuses_of
 
@@ -56,7 +56,7 @@ def _limits(value: Any) -> Iterator[Hint]:
         (each for name in ("limit", "requests", "count", "rate", "max", "quota") if (each := flat.get(name))), ""
     )
     period = next((each for name in ("period", "window", "unit", "per") if (each := flat.get(name))), "minute")
-    rates = per_second(text_of(count)) or per_second(f"{text_of(count)} per {text_of(period)}")
+    rates = parse_rate(text_of(count)) or parse_rate(f"{text_of(count)} per {text_of(period)}")
     if len(rates) == 1 and rates[0] > 0:
         yield "rate_limit", "provider_requests_per_minute", max(1, int(rates[0] * 60))
     yield "rate_limit", "provider_requests_per_minute", _whole(flat, "requestsperminute", "rpm", "perminute")
@@ -119,7 +119,7 @@ def _read(quantity: Quantity, value: Any) -> int | None:
     """Parse a number or text. Return None if it is invalid, negative or ambiguous."""
     try:
         found = None if isinstance(value, bool) else quantity.read(text_of(value))
-    except Unclear:
+    except UnclearQuantity:
         return None
     return found if isinstance(found, int) and 0 <= found < 10**12 else None
 

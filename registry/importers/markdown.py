@@ -6,7 +6,7 @@ from collections.abc import Callable, Mapping
 from dataclasses import replace
 from typing import Any
 
-from ..quantities import Unclear
+from ..quantities import UnclearQuantity
 from ..record import pointers
 from ..record.findings import InvalidRecord, Problem
 from .base import Imported, Importer, ImportOptions
@@ -247,7 +247,7 @@ class _Reading(Filling):
         row = " | ".join(map(plain, cells))
         try:
             found = setting(plain(cells[0]), cells[1]) if len(cells) == 2 else None
-        except Unclear as unclear:
+        except UnclearQuantity as unclear:
             self.left(line, f"This {unclear.message}: {row}. {unclear.fix}")
             return
         if found is None:
@@ -276,7 +276,7 @@ class _Reading(Filling):
                 self.left(line, f"The action was not recognized and is kept as a note: {plain(written)}")
                 item["notes"] = plain(written)
             else:
-                pointer = target + pointers.item(item.get("name") or "")
+                pointer = target + pointers.format_key_step(item.get("name") or "")
                 item |= self.read(line, column.capitalize(), written, reads, pointer) or {}
         dashed = any(each.strip() for each in cells) and all(NOTHING.fullmatch(each) for each in cells)
         if item or dashed:

@@ -4,9 +4,9 @@ import re
 from collections.abc import Callable, Iterable
 from typing import Any
 
-from ..quantities import Unclear, duration, of_field
-from ..quantities.numbers import DIGITS, amount, number, shown
-from ..quantities.times import lengths, unit_length
+from ..quantities import UnclearQuantity, get_quantity, parse_duration
+from ..quantities.numbers import DIGITS, format_number, parse_amount, parse_number
+from ..quantities.times import get_unit_seconds, parse_lengths
 from ..record.base import Part
 from ..record.contracts import Authentication
 from ..record.monitoring import Condition, Sampling
@@ -33,7 +33,7 @@ _TEMPLATE_REMARK = re.compile(r"\s*\(keep processed_events for this duration\)$"
 
 def quantity(part: type[Part], field: str) -> Callable[[str], Any]:
     """Return a parser for the value of a field with a quantity."""
-    known = of_field(field, part.model_fields[field])
+    known = get_quantity(field, part.model_fields[field])
     if known is None:
         raise TypeError(f"{field} measures nothing")
     return known.read
@@ -52,19 +52,19 @@ def measured(part: type[Part], field: str) -> Reads:
 
 def with_unit(written: str, others: Iterable[str]) -> str:
     """Add the unit from an adjacent cell to a value."""
-    unit = next((each for each in map(plain, others) if unit_length(each)), "")
-    return f"{written} {unit}" if unit and number(plain(written)) else written
+    unit = next((each for each in map(plain, others) if get_unit_seconds(each)), "")
+    return f"{written} {unit}" if unit and parse_number(plain(written)) else written
 
 
 def in_window(reads: Reads, own: int, window: str) -> Reads:
     """Adapt `reads` to a limit whose table names its time window. The field counts in `own` seconds."""
     said = re.sub(r"(?i)\b(?:sliding|rolling|fixed|window)\b", "", brief(window)).strip()
-    found = [length for length, _ in lengths(said)]
+    found = [length for length, _ in parse_lengths(said)]
 
     def checked(written: str) -> dict[str, Any] | None:
         values = reads(written)
         if values and found and own not in found:
-            raise Unclear.between([f"{plain(written)} in {each}" for each in (f"{own} s", said)])
+            raise UnclearQuantity.from_readings([f"{plain(written)} in {each}" for each in (f"{own} s", said)])
         return values
 
     return checked
@@ -72,7 +72,7 @@ def in_window(reads: Reads, own: int, window: str) -> Reads:
 
 def waits(field: str) -> Reads:
     """Return a reader for `[200ms, 400ms, 1s]`."""
-    known = of_field("delays_ms", Retry.model_fields["delays_ms"])
+    known = get_quantity("delays_ms", Retry.model_fields["delays_ms"])
     assert known is not None
     read = known.read_list
 
@@ -136,8 +136,8 @@ def alert_condition(written: str) -> dict[str, Any] | None:
         return None
     sign, unit, lasting = found["sign"], plain(found["unit"]), others[0] if others else None
     if sign in ("<=", ">=", "≤", "≥"):
-        raise Unclear("is neither above nor below nor equal", f"Write {_STRICT[sign]} and the next number.")
-    held = duration(brief(lasting)) if lasting else None
+        raise UnclearQuantity("is neither above nor below nor equal", f"Write {_STRICT[sign]} and the next number.")
+    held = parse_duration(brief(lasting)) if lasting else None
     if lasting and not held:
         return None
     stated = found["threshold"] not in (None, "—")
@@ -153,15 +153,15 @@ def _threshold(written: str, unit: str) -> str | None:
     """
     if "&period;" in written:
         return written.replace("&period;", ".")
-    counted = number(written)
-    readings = counted.readings if counted else amount(written)
+    counted = parse_number(written)
+    readings = counted.readings if counted else parse_amount(written)
     if not readings:
         return None
     if unit.startswith("%"):
         readings = tuple(each for each in readings if each <= 100) or readings
     if readings[1:] and (readings[0] < readings[1] or _FRACTIONS.match(unit)):
-        raise Unclear.between([f"{shown(each)} {unit}".strip() for each in readings])
-    return written if re.fullmatch(r"[0-9]+(?:\.[0-9]+)?", written) else shown(readings[0])
+        raise UnclearQuantity.from_readings([f"{format_number(each)} {unit}".strip() for each in readings])
+    return written if re.fullmatch(r"[0-9]+(?:\.[0-9]+)?", written) else format_number(readings[0])
 
 
 def rotation(written: str) -> dict[str, Any]:

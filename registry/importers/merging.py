@@ -7,7 +7,7 @@ from typing import Any
 from ..merge import Conflict, Side
 from ..record import documents, labels, pointers
 from ..record.base import Part
-from ..record.documents import part_type
+from ..record.documents import get_part_type
 
 __all__ = ["Merged", "merge"]
 
@@ -41,8 +41,8 @@ class _Merging:
     def part(self, own: Part, other: Part, at: str, label: str) -> Part:
         both = {}
         for name, info in type(own).model_fields.items():
-            title = info.title or labels.field(name)
-            where, named = pointers.under(at, name), f"{label} › {title}" if label else title
+            title = info.title or labels.format_field(name)
+            where, named = pointers.join(at, name), f"{label} › {title}" if label else title
             both[name] = self.value(getattr(own, name), getattr(other, name), info.annotation, where, named)
         return own.model_copy(update=both)
 
@@ -53,14 +53,14 @@ class _Merging:
             return self.part(own, other, at, label)
         if own in (None, ()):
             return other
-        if isinstance(own, tuple) and part_type(annotation):
+        if isinstance(own, tuple) and get_part_type(annotation):
             return self.items(own, other, at, label)
         self.conflicts.append(Conflict(at, label, None, documents.dump(own), documents.dump(other)))
         return other if self.take.get(at) == "theirs" else own
 
     def items(self, own: tuple[Part, ...], other: tuple[Part, ...], at: str, label: str) -> tuple[Part, ...]:
         """Merge items by their key. Those without a unique key are added, unless an equal one exists."""
-        merged, steps = list(own), pointers.item_steps(own)
+        merged, steps = list(own), pointers.list_item_steps(own)
         places = {each.item_key: index for index, each in reversed(list(enumerate(own))) if each.item_key}
         for each in other:
             place = places.pop(each.item_key, None) if each.item_key else None

@@ -5,7 +5,7 @@ import re
 from collections.abc import Iterator
 from dataclasses import replace
 
-from ..definitions.schemas import bounded
+from ..definitions.schemas import limit_validation
 from ..record import characters
 from ..record.findings import InvalidRecord, Problem
 from .asyncapi import ASYNCAPI
@@ -36,12 +36,12 @@ def read(text: str, filename: str = "", format: str | None = None, asked: Import
     Raises InvalidRecord with the position of a syntax error, or if no format recognizes the text.
     """
     readable = _readable(text)
-    plain = unwrapped(characters.without(readable))
+    plain = unwrapped(characters.remove_hidden(readable))
     importer = _importer(plain, filename, format)
     if len(plain) > importer.max_length:
         message = f"is {len(plain):,} characters long; the limit for this format is {importer.max_length:,}"
         refuse(message, "Leave out what is not needed.")
-    with bounded(nodes=MAX_NODES, steps=MAX_STEPS):
+    with limit_validation(nodes=MAX_NODES, steps=MAX_STEPS):
         found = importer.read(plain, asked)
     return replace(found, left_out=(*taken_out(readable), *found.left_out))
 
@@ -59,7 +59,7 @@ def _importer(text: str, filename: str, name: str | None) -> Importer:
 def taken_out(text: str) -> Iterator[Note]:
     """Yield a note for each line from which invisible or reordering characters were removed."""
     lines = () if characters.is_plain(text) else enumerate(text.split("\n"), 1)
-    found = ((number, said) for number, line in lines if (said := characters.told(line)))
+    found = ((number, said) for number, line in lines if (said := characters.describe_hidden(line)))
     for number, said in itertools.islice(found, MAX_HIDDEN):
         yield Note(number, "", "", f"Taken out: {said}.", "left")
 

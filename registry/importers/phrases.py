@@ -52,7 +52,7 @@ _UNKNOWN = ("—", "n/a", "tbd", "tba", "todo", "unknown")
 
 def label(field: str) -> str:
     """Return a field's label in lower case, as in the document."""
-    return labels.field(field).lower()
+    return labels.format_field(field).lower()
 
 
 def token(text: str) -> str | None:
@@ -76,14 +76,16 @@ def name(text: str | None) -> str | None:
 def exact(kind: Any, text: str) -> str | None:
     """Return the choice with exactly this text."""
     words = re.sub(r"\s+", " ", text).strip().lower()
-    return next((str(each) for each in get_args(kind) if words in (each.lower(), labels.choice(each).lower())), None)
+    return next(
+        (str(each) for each in get_args(kind) if words in (each.lower(), labels.format_choice(each).lower())), None
+    )
 
 
 def find_choice(options: Iterable[str], text: str) -> str | None:
     """Return the choice that the whole text names, whatever its letter case and punctuation."""
     letters = _normalize(text)
     for option in options:
-        if letters in map(_normalize, (option, labels.choice(option), *PHRASES.get(option, ()))):
+        if letters in map(_normalize, (option, labels.format_choice(option), *PHRASES.get(option, ()))):
             return option
     return None
 

@@ -46,7 +46,7 @@ class _Reading:
         if not self.parsed.services:
             self.ledger.left((1, "file"), "This file has messages but no service: enter the calls yourself.", at)
         for file in self.files:
-            for each in proto.missing(file.parsed):
+            for each in proto.list_missing_imports(file.parsed):
                 if each.name not in file.found:
                     said = "Refers to another file, which is not imported."
                     self.ledger.left_out.append(

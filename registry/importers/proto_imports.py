@@ -4,7 +4,7 @@ import re
 from dataclasses import dataclass, field
 
 from ..definitions import proto
-from ..definitions.flaws import Flawed
+from ..definitions.flaws import ParseError
 from .files import refuse
 from .folders import MainFile
 
@@ -38,13 +38,13 @@ def with_imports(text: str, main: MainFile | None) -> list[ProtoSource]:
 def _parsed(path: str, text: str) -> ProtoSource:
     try:
         return ProtoSource(path, text, proto.parse(text))
-    except Flawed as flawed:
-        refuse(str(flawed), flawed.flaw.fix, path)
+    except ParseError as flawed:
+        refuse(str(flawed), flawed.problem.fix, path)
 
 
 def _follow(main: MainFile, files: dict[str, ProtoSource], trail: tuple[str, ...]) -> None:
     origin = trail[-1]
-    for each in proto.missing(files[origin].parsed):
+    for each in proto.list_missing_imports(files[origin].parsed):
         path = main.find(each.name, origin, from_any_parent=True)
         if path is None:
             continue

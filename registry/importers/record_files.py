@@ -23,7 +23,7 @@ class RecordFile:
     def line_of(self, pointer: str) -> int:
         """Return the line of a field, or else of the closest part around it."""
         with suppress(KeyError, ValueError):
-            return self.source.line_at(pointers.location(self.record, pointer)) or 1
+            return self.source.line_at(pointers.to_location(self.record, pointer)) or 1
         return 1
 
 

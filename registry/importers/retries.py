@@ -3,7 +3,7 @@
 import re
 from typing import Any
 
-from ..quantities import Unclear, of_field
+from ..quantities import UnclearQuantity, get_quantity
 from ..record.policy import Retry
 from .parsed_values import Told
 
@@ -30,7 +30,7 @@ _CUT = re.compile(
     re.IGNORECASE | re.DOTALL,
 )
 _ALL_TOLD = re.compile(r"([0-9]+)\s*(?:attempts?|tries|calls?|requests?)", re.IGNORECASE)
-_COUNT = of_field("max_retries", Retry.model_fields["max_retries"])
+_COUNT = get_quantity("max_retries", Retry.model_fields["max_retries"])
 
 
 def _expand(text: str) -> range:
@@ -92,5 +92,7 @@ def max_retries(text: str) -> Told | None:
 def _read(text: str) -> Any:
     assert _COUNT is not None
     if (calls := _ALL_TOLD.fullmatch(text.strip())) and int(calls[1]):
-        raise Unclear.between([f"{calls[1]} retries", f"{int(calls[1]) - 1} retries after the first call"])
+        raise UnclearQuantity.from_readings(
+            [f"{calls[1]} retries", f"{int(calls[1]) - 1} retries after the first call"]
+        )
     return _COUNT.read(text)

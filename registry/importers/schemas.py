@@ -96,7 +96,7 @@ def misfit(schema: str | None, example: str, member: str = "") -> str:
     """Return why an example, or a member of it, is invalid for its schema, or an empty string if it is valid or
     unknown.
     """
-    if schema is None or schemas.read(schema).problem or schemas.flaw(schema):
+    if schema is None or schemas.read(schema).problem or schemas.find_problem(schema):
         return ""
     return "; ".join(schemas.compare(schema, example, member).wrong[:1])
 

@@ -4,7 +4,7 @@ from typing import Any, Literal, get_args, get_origin
 
 from pydantic.fields import FieldInfo
 
-from ..quantities import of_field
+from ..quantities import get_quantity
 from ..record import labels
 from ..record.policy import LIVE_PARTS, EnvironmentPolicy
 from .blocks import plain
@@ -17,16 +17,16 @@ def setting(written: str, value: str) -> tuple[str, str, Any] | None:
     """Return the part of the policy, the field and its value. Raises Unclear for an ambiguous value."""
     for part in LIVE_PARTS:
         group: Any = EnvironmentPolicy.model_fields[part].annotation
-        title = labels.field(part) + ": "
+        title = labels.format_field(part) + ": "
         for field, info in group.model_fields.items() if written.startswith(title) else ():
-            if title + labels.field(field) == written:
+            if title + labels.format_field(field) == written:
                 return part, field, _value(field, info, plain(value))
     return None
 
 
 def _value(field: str, info: FieldInfo, text: str) -> Any:
     """Parse the value. Text that is not understood is returned unchanged; the record refuses it with a reason."""
-    if measured := of_field(field, info):
+    if measured := get_quantity(field, info):
         found = measured.read_list(text) if get_origin(info.annotation) is tuple else measured.read(text)
         return text if found is None else found
     choices = next((each for each in get_args(info.annotation) if get_origin(each) is Literal), None)

@@ -40,7 +40,7 @@ def fill(apps: Any, schema_editor: Any) -> None:
 
 def rows(integration: Any) -> list[pieces.Row]:
     newest = integration.current
-    record = documents.parse(upgrade(newest.document, stored_as=newest.format))
+    record = documents.parse(upgrade(newest.document, stored_format=newest.format))
     return pieces.rows(integration.name, integration.slug, record)
 
 

@@ -21,7 +21,7 @@ def index_numbers(apps: Any, schema_editor: Any) -> None:
     columns = [each.name for each in contracts._meta.fields if each.name in NUMBERS]
     read = Q(pk=F("integration__in_force")) | Q(pk=F("integration__current"))
     for revision in revisions.objects.filter(read).select_related("integration").iterator(chunk_size=500):
-        record = documents.parse(upgrade(revision.document, stored_as=revision.format))
+        record = documents.parse(upgrade(revision.document, stored_format=revision.format))
         rows = list(contracts.objects.filter(revision=revision).order_by("id"))
         for row, contract in zip(rows, record.contracts, strict=False):
             for name, value in asdict(numbers(contract.policy)).items():

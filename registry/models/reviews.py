@@ -363,7 +363,7 @@ class Review(models.Model):
     @property
     def record(self) -> DesignRecord:
         """The document under review as a DesignRecord."""
-        return documents.parse_stored(upgrade(self.document, stored_as=self.format))
+        return documents.parse_stored(upgrade(self.document, stored_format=self.format))
 
 
 class SignOff(models.Model):
@@ -436,4 +436,4 @@ class SignOff(models.Model):
     @property
     def signed_bytes(self) -> bytes:
         """Return the exact bytes that were signed."""
-        return documents.canonical_bytes(self.statement)
+        return documents.to_canonical_bytes(self.statement)

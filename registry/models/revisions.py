@@ -96,7 +96,7 @@ class Revision(models.Model):
     @cached_property
     def record(self) -> DesignRecord:
         """The document as a DesignRecord, in the current format."""
-        return documents.parse_stored(upgrade(self.document, stored_as=self.format))
+        return documents.parse_stored(upgrade(self.document, stored_format=self.format))
 
 
 class Contribution(models.Model):

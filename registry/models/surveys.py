@@ -3,7 +3,7 @@
 from django.db import models
 from django.db.models import Q
 
-from registry.record.findings import Other, Severity
+from registry.record.findings import RelatedPlace, Severity
 
 from .integrations import Integration
 
@@ -64,11 +64,11 @@ class SurveyFinding(models.Model):
         return f"{self.code}: {self.message}"
 
     @property
-    def here(self) -> Other:
+    def here(self) -> RelatedPlace:
         """The place in this integration."""
-        return Other(self.integration.slug, self.version, self.state, self.path)
+        return RelatedPlace(self.integration.slug, self.version, self.state, self.path)
 
     @property
-    def others(self) -> list[Other]:
+    def others(self) -> list[RelatedPlace]:
         """The related places in other integrations."""
-        return [Other(**each) for each in self.elsewhere]
+        return [RelatedPlace(**each) for each in self.elsewhere]

@@ -5,7 +5,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass, replace
 from decimal import Decimal, InvalidOperation
 
-from ..record.base import in_words, seconds
+from ..record.base import format_duration, to_seconds
 from ..record.monitoring import Metric
 from .breaker_delays import list_delays
 from .signals import CUSTOM, SIGNALS, SYNTHETIC_CHECK, Signal, errors, signal_of
@@ -109,7 +109,7 @@ def _split_by_delay(subject: Subject, alert: Alert) -> Iterator[Alert]:
         elif delay.exclusion:
             meaning += " of another contract"
         if delay.seconds:
-            meaning += " for " + in_words(f"PT{delay.seconds}S")
+            meaning += " for " + format_duration(f"PT{delay.seconds}S")
         expression = f"{alert.metric}{subject.select(*delay.matchers)} {comparison}"
         yield replace(alert, lasting=delay.seconds, expression=expression, meaning=meaning, scope=delay.labels)
 
@@ -157,13 +157,13 @@ def _alert(subject: Subject, metric: Metric, name: str) -> Alert | LeftOut:
     if why := _why_never(signal, condition, threshold):
         return LeftOut(f"alert of {name}", why)
     is_histogram = signal is CUSTOM and metric.type == "histogram"
-    lasting = seconds(metric.lasting) if metric.lasting else 0
+    lasting = to_seconds(metric.lasting) if metric.lasting else 0
     shown = f"{plain(threshold)} {signal.unit or unit}".strip()
     meaning = f"{signal.title or name} {condition} {shown}"
     return Alert(
         signal.alert, name, signal, is_histogram, condition, threshold, lasting, metric.severity or "medium",
         f"{_value(subject, name, signal, is_histogram=is_histogram)} {SIGNS[condition]} {plain(threshold)}",
-        meaning + (f" for {in_words(metric.lasting)}" if metric.lasting and lasting else ""),
+        meaning + (f" for {format_duration(metric.lasting)}" if metric.lasting and lasting else ""),
     )  # fmt: skip
 
 

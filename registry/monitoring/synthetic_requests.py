@@ -179,7 +179,7 @@ def _operation(contract: Contract, path: str) -> Operation | None:
     """Return the operation that this path calls, such as /payments/{paymentId} for /payments/pay_1."""
     wanted = urlsplit(path).path.strip("/")
     for each in _reading(contract):
-        if re.fullmatch(paths.pattern(urlsplit(each.path or "").path.strip("/")), wanted):
+        if re.fullmatch(paths.to_regex(urlsplit(each.path or "").path.strip("/")), wanted):
             return each
     return None
 

@@ -31,5 +31,7 @@ def difference(schema: str, body: bytes | str) -> str:
         value = json.loads(body)
     except (ValueError, RecursionError):
         return "The response is not JSON."
-    found, _ = schemas.held(schema, value, told=lambda error: schemas.unquoted(error, hides=bool))
+    found, _ = schemas.validate_value(
+        schema, value, format_error=lambda error: schemas.describe_without_value(error, hides=bool)
+    )
     return f"The response differs from its schema: {found}." if found.wrong else ""

@@ -1,7 +1,7 @@
 """Parses numbers with units as people write them. Text that is not completely understood is refused. No I/O."""
 
-from .fields import Quantity, of_field
-from .numbers import Unclear
-from .times import duration, iso
+from .fields import Quantity, get_quantity
+from .numbers import UnclearQuantity
+from .times import format_iso, parse_duration
 
-__all__ = ["Quantity", "Unclear", "duration", "iso", "of_field"]
+__all__ = ["Quantity", "UnclearQuantity", "format_iso", "get_quantity", "parse_duration"]

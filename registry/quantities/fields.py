@@ -10,13 +10,13 @@ from typing import Any, Literal, Union, get_args, get_origin
 
 from pydantic.fields import FieldInfo
 
-from ..record.base import MAX_LIST_LENGTH, Decimal, Duration, Percent, seconds, unit_of
+from ..record.base import MAX_LIST_LENGTH, Decimal, Duration, Percent, get_unit, to_seconds
 from ..record.policy import DAY_MS
-from .numbers import AMOUNT, DIGITS, Unclear, amount, number, shown, unqualified
-from .rates import COUNTED, per_second
-from .times import MAX_LENGTH, SECONDS, duration, lengths
+from .numbers import AMOUNT, DIGITS, UnclearQuantity, format_number, parse_amount, parse_number, strip_qualifiers
+from .rates import COUNT_NOUNS, parse_rate
+from .times import MAX_LENGTH, SECONDS, parse_duration, parse_lengths
 
-__all__ = ["Quantity", "of_field"]
+__all__ = ["Quantity", "get_quantity"]
 
 Measure = Literal["duration", "percent", "decimal", "whole"]
 PERIODS = {"per second": 1, "per minute": 60, "per day": 86_400}
@@ -33,9 +33,9 @@ _RANGE = re.compile(
     rf"(?:between\s+)?({DIGITS})\s*([A-Za-z%]*)\s*(?:-|–|—|\.\.+|to\b|and\b|or\b|bis\b)\s*({DIGITS})\s*(.*)"
 )
 _PERCENT = re.compile(rf"({DIGITS})\s*(?:%|percent|per cent|pct|prozent)?", re.IGNORECASE)
-_COUNT = re.compile(rf"({AMOUNT})\s*(?:(?i:{COUNTED})|[x×])?\.?")
-_BETWEEN = re.compile(r"\s*(?:[;\n/]|(?<![0-9]),|,(?![0-9])|\band\b|\bor\b|→|->)\s*")
-_BARE = re.compile(rf"({DIGITS})\s*(.*)")
+_COUNT = re.compile(rf"({AMOUNT})\s*(?:(?i:{COUNT_NOUNS})|[x×])?\.?")
+_SEPARATOR = re.compile(r"\s*(?:[;\n/]|(?<![0-9]),|,(?![0-9])|\band\b|\bor\b|→|->)\s*")
+_NUMBER_AND_UNIT = re.compile(rf"({DIGITS})\s*(.*)")
 
 
 @dataclass(frozen=True, slots=True)
@@ -58,121 +58,128 @@ class Quantity:
         text = unicodedata.normalize("NFKC", text)
         if self.can_be_none and _NONE.fullmatch(text):
             return "PT0S" if self.measure == "duration" else 0
-        if found := _RANGE.fullmatch(unqualified(text)):
-            self._refuse_range(*found.groups())
+        if match := _RANGE.fullmatch(strip_qualifiers(text)):
+            self._refuse_range(*match.groups())
             return None
-        reads: dict[Measure, Callable[[str], int | str | None]] = {
-            "duration": duration,
-            "percent": self._decimal,
-            "decimal": self._decimal,
-            "whole": self._whole,
+        parsers: dict[Measure, Callable[[str], int | str | None]] = {
+            "duration": parse_duration,
+            "percent": self._read_decimal,
+            "decimal": self._read_decimal,
+            "whole": self._read_integer,
         }
-        return reads[self.measure](text)
+        return parsers[self.measure](text)
 
     def read_list(self, text: str) -> list[int] | None:
         """Return the values of a list. A number without a unit has the unit of the next one, so `1, 2, 4 s` are
         seconds.
         """
         lines = (" ".join(line.split()) for line in text.splitlines())
-        written = [each for each in _BETWEEN.split("\n".join(filter(None, lines)).strip("[]()")) if each]
-        if len(written) > 5 * MAX_LIST_LENGTH:
+        entries = [entry for entry in _SEPARATOR.split("\n".join(filter(None, lines)).strip("[]()")) if entry]
+        if len(entries) > 5 * MAX_LIST_LENGTH:
             return None
-        if len(written) == 1 and (few := self._few(written[0])):
-            written = few
+        if len(entries) == 1 and (split_entries := self._split_grouped_digits(entries[0])):
+            entries = split_entries
         unit, values = "", []
-        for each in reversed(written):
-            bare = _BARE.fullmatch(each)
-            unit = bare[2] if bare and bare[2] else unit
-            value = self.read(f"{bare[1]} {unit}" if bare else each)
+        for entry in reversed(entries):
+            match = _NUMBER_AND_UNIT.fullmatch(entry)
+            unit = match[2] if match and match[2] else unit
+            value = self.read(f"{match[1]} {unit}" if match else entry)
             if not isinstance(value, int):
                 return None
             values.append(value)
         return values[::-1]
 
-    def _few(self, text: str) -> list[str]:
+    def _split_grouped_digits(self, text: str) -> list[str]:
         """Split text such as `500,502,503` or `500 502` if it can only be several values of this field, and not one
         number.
         """
-        found = re.fullmatch(rf"({DIGITS})(\s*[A-Za-z%]*)", text)
-        parts = re.split(r"[, ]", found[1]) if found else []
-        if found is None or len(parts) < 2:
+        match = re.fullmatch(rf"({DIGITS})(\s*[A-Za-z%]*)", text)
+        parts = re.split(r"[, ]", match[1]) if match else []
+        if match is None or len(parts) < 2:
             return []
-        few, one = [each + found[2] for each in parts], _values(self._readings(text))
-        fitting = [each for each in one if self._fits(each) and each.denominator == 1]
-        if fitting and all(self._fits(value) for each in few for value in _values(self._readings(each))):
-            together = ", ".join(shown(_values(self._readings(each))[0]) for each in few)
-            raise Unclear.between([f"{each} {self.unit}".strip() for each in (shown(fitting[0]), together)])
-        return [] if fitting else few
+        entries, single_values = [part + match[2] for part in parts], _list_values(self._list_readings(text))
+        in_range = [value for value in single_values if self._is_in_range(value) and value.denominator == 1]
+        if in_range and all(
+            self._is_in_range(value) for entry in entries for value in _list_values(self._list_readings(entry))
+        ):
+            as_list = ", ".join(format_number(_list_values(self._list_readings(entry))[0]) for entry in entries)
+            raise UnclearQuantity.from_readings(
+                [f"{meaning} {self.unit}".strip() for meaning in (format_number(in_range[0]), as_list)]
+            )
+        return [] if in_range else entries
 
     def _refuse_range(self, low: str, low_unit: str, high: str, high_unit: str) -> None:
         ends = [f"{low} {low_unit or high_unit}".strip(), f"{high} {high_unit}".strip()]
-        if all(self.read(each) is not None for each in ends):
-            raise Unclear.between(ends)
+        if all(self.read(end) is not None for end in ends):
+            raise UnclearQuantity.from_readings(ends)
 
-    def _whole(self, text: str) -> int | None:
-        readings = self._readings(text)
+    def _read_integer(self, text: str) -> int | None:
+        readings = self._list_readings(text)
         first, *others = readings or [(Fraction(-1), "")]
         if not readings:
             return None
-        kept = [first, *(each for each in others if each[0].denominator == 1)]
-        fitting = [each for each in kept if self._fits(each[0])] or kept[:1]
-        if len(fitting) > 1:
-            raise Unclear.between([said for _, said in fitting])
-        value = fitting[0][0]
+        candidates = [first, *(reading for reading in others if reading[0].denominator == 1)]
+        in_range = [reading for reading in candidates if self._is_in_range(reading[0])] or candidates[:1]
+        if len(in_range) > 1:
+            raise UnclearQuantity.from_readings([description for _, description in in_range])
+        value = in_range[0][0]
         if value.denominator != 1:
-            ends = " and ".join(f"{each} {self.unit}".strip() for each in (int(value), int(value) + 1))
-            raise Unclear(f"lies between {ends}", "Write one of the two: only whole numbers are kept.")
+            ends = " and ".join(f"{neighbor} {self.unit}".strip() for neighbor in (int(value), int(value) + 1))
+            raise UnclearQuantity(f"lies between {ends}", "Write one of the two: only whole numbers are kept.")
         return int(value)
 
-    def _fits(self, value: Fraction) -> bool:
+    def _is_in_range(self, value: Fraction) -> bool:
         return (self.lowest is None or value >= self.lowest) and (self.highest is None or value <= self.highest)
 
-    def _readings(self, text: str) -> list[tuple[Fraction, str]]:
+    def _list_readings(self, text: str) -> list[tuple[Fraction, str]]:
         """Return the possible meanings in the field's unit, each with a description. The English one comes first."""
         if self.unit in SECONDS:
-            return self._times(text)
+            return self._list_time_readings(text)
         if self.unit == "%":
-            found = _PERCENT.fullmatch(unqualified(text))
-            counted = number(found[1]) if found else None
-            return [(each, f"{shown(each)} %") for each in counted.readings] if counted else []
+            match = _PERCENT.fullmatch(strip_qualifiers(text))
+            parsed = parse_number(match[1]) if match else None
+            return [(value, f"{format_number(value)} %") for value in parsed.readings] if parsed else []
         period = PERIODS.get(self.unit)
-        found = _COUNT.fullmatch(unqualified(text))
-        values: Iterable[Fraction] = amount(found[1]) if found else ()
-        if not found and period:
-            values = (each * period for each in per_second(text))
-        return [(each, f"{shown(each)} {self.unit}".strip()) for each in values]
+        match = _COUNT.fullmatch(strip_qualifiers(text))
+        values: Iterable[Fraction] = parse_amount(match[1]) if match else ()
+        if not match and period:
+            values = (rate * period for rate in parse_rate(text))
+        return [(value, f"{format_number(value)} {self.unit}".strip()) for value in values]
 
-    def _times(self, text: str) -> list[tuple[Fraction, str]]:
-        text = unqualified(text)
-        own = SECONDS[self.unit]
-        if text.startswith("P") and (exact := duration(text)):
-            return [(seconds(exact) / own, exact)]
-        return [(length / own, said) for length, said in lengths(f"{text} {self.unit}" if number(text) else text)]
+    def _list_time_readings(self, text: str) -> list[tuple[Fraction, str]]:
+        text = strip_qualifiers(text)
+        unit_seconds = SECONDS[self.unit]
+        if text.startswith("P") and (exact := parse_duration(text)):
+            return [(to_seconds(exact) / unit_seconds, exact)]
+        return [
+            (length / unit_seconds, description)
+            for length, description in parse_lengths(f"{text} {self.unit}" if parse_number(text) else text)
+        ]
 
-    def _decimal(self, text: str) -> str | None:
+    def _read_decimal(self, text: str) -> str | None:
         """Return a decimal number with a point. Numbers in that format stay as written."""
-        text = unqualified(text)
-        found = (
+        text = strip_qualifiers(text)
+        match = (
             _PERCENT.fullmatch(text)
             if self.measure == "percent"
             else re.fullmatch(rf"[x×]?\s*({DIGITS})\s*[x×]?", text)
         )
-        counted = number(found[1]) if found else None
-        if found is None or counted is None:
+        parsed = parse_number(match[1]) if match else None
+        if match is None or parsed is None:
             return None
-        fitting = [each for each in counted.readings if self._fits(each)] or [counted.value]
-        if len(fitting) > 1 and fitting[0] < fitting[1]:
-            raise Unclear.between([shown(each) for each in fitting])
-        return found[1] if re.fullmatch(r"[0-9]+(?:\.[0-9]+)?", found[1]) else shown(fitting[0])
+        in_range = [value for value in parsed.readings if self._is_in_range(value)] or [parsed.value]
+        if len(in_range) > 1 and in_range[0] < in_range[1]:
+            raise UnclearQuantity.from_readings([format_number(value) for value in in_range])
+        return match[1] if re.fullmatch(r"[0-9]+(?:\.[0-9]+)?", match[1]) else format_number(in_range[0])
 
 
-def _values(readings: list[tuple[Fraction, str]]) -> list[Fraction]:
-    return [each for each, _ in readings]
+def _list_values(readings: list[tuple[Fraction, str]]) -> list[Fraction]:
+    return [value for value, _ in readings]
 
 
-def of_field(name: str, info: FieldInfo) -> Quantity | None:
+def get_quantity(name: str, info: FieldInfo) -> Quantity | None:
     """Return the quantity of a field by its type and unit, or None for text, choices and parts."""
-    kind = _scalar(info.annotation)
+    kind = _get_scalar_type(info.annotation)
     can_be_none = name in CAN_BE_NONE
     if kind == Duration:
         return Quantity("duration", can_be_none=can_be_none)
@@ -182,14 +189,17 @@ def of_field(name: str, info: FieldInfo) -> Quantity | None:
         return Quantity("decimal", highest=MAX_VALUES.get(name))
     if int not in (kind, *get_args(kind)[:1]):
         return None
-    limits = [*info.metadata, *(each for own in get_args(kind)[1:] for each in getattr(own, "metadata", ()))]
-    lowest = next((each.ge for each in limits if hasattr(each, "ge")), None)
-    highest = next((each.le for each in limits if hasattr(each, "le")), None)
-    return Quantity("whole", unit_of(name, info), lowest, highest or MAX_VALUES.get(name), can_be_none)
+    limits = [
+        *info.metadata,
+        *(limit for constraint in get_args(kind)[1:] for limit in getattr(constraint, "metadata", ())),
+    ]
+    lowest = next((limit.ge for limit in limits if hasattr(limit, "ge")), None)
+    highest = next((limit.le for limit in limits if hasattr(limit, "le")), None)
+    return Quantity("whole", get_unit(name, info), lowest, highest or MAX_VALUES.get(name), can_be_none)
 
 
-def _scalar(annotation: Any) -> Any:
+def _get_scalar_type(annotation: Any) -> Any:
     """Return the type of a single value, without `| None`, and for a list the type of its items."""
     if get_origin(annotation) in (Union, UnionType):
-        return next(each for each in get_args(annotation) if each is not type(None))
+        return next(member for member in get_args(annotation) if member is not type(None))
     return get_args(annotation)[0] if get_origin(annotation) is tuple else annotation

@@ -4,29 +4,54 @@ import re
 from dataclasses import dataclass
 from fractions import Fraction
 
-__all__ = ["AMOUNT", "DIGITS", "Number", "Unclear", "amount", "number", "shown", "unqualified"]
+__all__ = [
+    "AMOUNT",
+    "DIGITS",
+    "Number",
+    "UnclearQuantity",
+    "format_number",
+    "parse_amount",
+    "parse_number",
+    "strip_qualifiers",
+]
 
 _GROUPING = "'’_ \u00a0\u2009\u202f"
 DIGITS = rf"[0-9]{{1,15}}(?:[.,{_GROUPING}][0-9]{{1,15}}){{0,9}}"
 _GROUPED = re.compile(
     rf"[0-9]{{1,3}}(?P<sign>[.,{_GROUPING}])[0-9]{{3}}(?:(?P=sign)[0-9]{{3}})*(?:(?P<point>[.,])(?P<rest>[0-9]+))?"
 )
-_DIVIDED = re.compile(r"([0-9]+)[.,]([0-9]+)")
-_NAMED = ("zero", "one", "two", "three", "four", "five", "six", "seven", "eight", "nine", "ten", "eleven", "twelve")
-_WORDS = {"a": 1, "an": 1, **{word: value for value, word in enumerate(_NAMED)}}
-_TIMES = {"k": 10**3, "thousand": 10**3, "m": 10**6, "mio": 10**6, "million": 10**6, "billion": 10**9}
+_DECIMAL = re.compile(r"([0-9]+)[.,]([0-9]+)")
+_NUMBER_WORDS = (
+    "zero",
+    "one",
+    "two",
+    "three",
+    "four",
+    "five",
+    "six",
+    "seven",
+    "eight",
+    "nine",
+    "ten",
+    "eleven",
+    "twelve",
+)
+_WORD_VALUES = {"a": 1, "an": 1, **{word: value for value, word in enumerate(_NUMBER_WORDS)}}
+_MULTIPLIERS = {"k": 10**3, "thousand": 10**3, "m": 10**6, "mio": 10**6, "million": 10**6, "billion": 10**9}
 _MULTIPLE = r"(?:[kKM]|(?i:thousand|mio|million|billion))(?![A-Za-z])\.?"
-AMOUNT = rf"(?:{DIGITS}|(?i:{'|'.join(_WORDS)})\b)(?:\s*{_MULTIPLE})?"
+AMOUNT = rf"(?:{DIGITS}|(?i:{'|'.join(_WORD_VALUES)})\b)(?:\s*{_MULTIPLE})?"
 _AMOUNT = re.compile(rf"(?P<number>{DIGITS}|[A-Za-z]+?)\s*(?P<multiple>{_MULTIPLE})?")
-_BEFORE = re.compile(
+_LEADING_QUALIFIER = re.compile(
     r"\s*(?:[<>]=?|[≤≥=~≈]|==|(?:up to|at most|at least|no more than|not more than|less than|more than|"
     r"max|min|maximum|minimum|under|below|over|above|within|about|approx|approximately|around|ca|circa)(?![a-z])\.?)\s*",
     re.IGNORECASE,
 )
-_AFTER = re.compile(r"\s+(?:max|maximum|minimum|at most|at least|or (?:less|fewer|more))\.?\s*$", re.IGNORECASE)
+_TRAILING_QUALIFIER = re.compile(
+    r"\s+(?:max|maximum|minimum|at most|at least|or (?:less|fewer|more))\.?\s*$", re.IGNORECASE
+)
 
 
-class Unclear(ValueError):
+class UnclearQuantity(ValueError):
     """A quantity that is ambiguous or cannot be stored, with the problem and its fix."""
 
     def __init__(self, message: str, fix: str = "Write the one you mean.") -> None:
@@ -34,7 +59,7 @@ class Unclear(ValueError):
         self.message, self.fix = message, fix
 
     @classmethod
-    def between(cls, readings: list[str]) -> "Unclear":
+    def from_readings(cls, readings: list[str]) -> "UnclearQuantity":
         """Return the error for a text with several possible meanings."""
         return cls(f"can mean {' or '.join(readings)}")
 
@@ -57,48 +82,48 @@ class Number:
         return (self.value,) if self.other is None else (self.value, self.other)
 
 
-def number(text: str) -> Number | None:
+def parse_number(text: str) -> Number | None:
     """Parse a number. `1,500` can be 1500 or 1.5, and `1.500` can be 1.5 or 1500. Returns None if the text is not a
     number.
     """
     if text.isascii() and text.isdecimal():
         return Number(Fraction(text))
-    if text.lower() in _WORDS:
-        return Number(Fraction(_WORDS[text.lower()]))
-    grouped, divided = _GROUPED.fullmatch(text), _DIVIDED.fullmatch(text)
+    if text.lower() in _WORD_VALUES:
+        return Number(Fraction(_WORD_VALUES[text.lower()]))
+    grouped, decimal = _GROUPED.fullmatch(text), _DECIMAL.fullmatch(text)
     if grouped and grouped["sign"] != grouped["point"] and not text.startswith("0"):
-        whole = re.sub("[^0-9]", "", text[: grouped.start("point")] if grouped["point"] else text)
-        value = Fraction(f"{whole}.{grouped['rest'] or 0}")
-        if not divided:
+        integer_part = re.sub("[^0-9]", "", text[: grouped.start("point")] if grouped["point"] else text)
+        value = Fraction(f"{integer_part}.{grouped['rest'] or 0}")
+        if not decimal:
             return Number(value)
-        other = Fraction(f"{divided[1]}.{divided[2]}")
+        other = Fraction(f"{decimal[1]}.{decimal[2]}")
         if grouped["sign"] == ".":
             return Number(other, value)
         return Number(value, None if other.denominator == 1 else other)
-    return Number(Fraction(f"{divided[1]}.{divided[2]}")) if divided else None
+    return Number(Fraction(f"{decimal[1]}.{decimal[2]}")) if decimal else None
 
 
-def amount(text: str) -> tuple[Fraction, ...]:
+def parse_amount(text: str) -> tuple[Fraction, ...]:
     """Return the possible values of a count: `1.200` and `1.2k` are 1200, and `1.200k` is ambiguous. Empty for other
     text.
     """
-    found = _AMOUNT.fullmatch(text.strip())
-    counted = number(found["number"]) if found else None
-    if found is None or counted is None:
+    match = _AMOUNT.fullmatch(text.strip())
+    parsed = parse_number(match["number"]) if match else None
+    if match is None or parsed is None:
         return ()
-    if not found["multiple"]:
-        return (counted.whole,)
-    return tuple(each * _TIMES[found["multiple"].lower().rstrip(".")] for each in counted.readings)
+    if not match["multiple"]:
+        return (parsed.whole,)
+    return tuple(value * _MULTIPLIERS[match["multiple"].lower().rstrip(".")] for value in parsed.readings)
 
 
-def unqualified(text: str) -> str:
+def strip_qualifiers(text: str) -> str:
     """Remove words and signs that only mark a limit, as in `> 20 s`, `up to 3` and `5 minutes at most`."""
     text = text.strip()
-    found = _BEFORE.match(text)
-    return _AFTER.sub("", text[found.end() :] if found else text).strip()
+    match = _LEADING_QUALIFIER.match(text)
+    return _TRAILING_QUALIFIER.sub("", text[match.end() :] if match else text).strip()
 
 
-def shown(value: Fraction) -> str:
+def format_number(value: Fraction) -> str:
     """Format a number without separators for thousands, and with a decimal point: 1500, 0.25."""
     if value.denominator == 1:
         return str(value.numerator)

@@ -3,28 +3,28 @@
 import re
 from fractions import Fraction
 
-from .numbers import AMOUNT, amount, unqualified
-from .times import lengths, unit_length
+from .numbers import AMOUNT, parse_amount, strip_qualifiers
+from .times import get_unit_seconds, parse_lengths
 
-__all__ = ["COUNTED", "per_second"]
+__all__ = ["COUNT_NOUNS", "parse_rate"]
 
-COUNTED = (
+COUNT_NOUNS = (
     r"(?:api |trial |test |http )?(?:requests?|reqs?|calls?|messages?|msgs?|events?|transactions?|hits?|times?|retries|"
     r"retry|trials?|partitions?|replicas?|copies|brokers?|anfragen?|aufrufe?)"
 )
 _RATE = re.compile(
-    rf"(?P<count>{AMOUNT})\s*(?:(?i:{COUNTED})\b\.?)?\s*"
+    rf"(?P<count>{AMOUNT})\s*(?:(?i:{COUNT_NOUNS})\b\.?)?\s*"
     r"(?:(?P<short>[rtqRTQ][pP][smhdSMHD])|(?:/|(?i:per|an?|each|every|pro)\b)\s*(?P<period>[0-9][^/]*|[A-Za-z]+)\.?)"
 )
 
 
-def per_second(text: str) -> tuple[Fraction, ...]:
+def parse_rate(text: str) -> tuple[Fraction, ...]:
     """Return the possible values of a rate per second. Empty if the text names no period."""
-    found = _RATE.fullmatch(unqualified(text))
-    if not found:
+    match = _RATE.fullmatch(strip_qualifiers(text))
+    if not match:
         return ()
-    period = unit_length((found["short"] or "")[2:].lower() or found["period"])
+    period = get_unit_seconds((match["short"] or "")[2:].lower() or match["period"])
     if period is None:
-        periods = [length for length, _ in lengths(found["period"] or "")]
+        periods = [length for length, _ in parse_lengths(match["period"] or "")]
         period = periods[0] if len(periods) == 1 else None
-    return tuple(each / period for each in amount(found["count"])) if period else ()
+    return tuple(count / period for count in parse_amount(match["count"])) if period else ()

@@ -6,10 +6,10 @@ from fractions import Fraction
 
 from pydantic import TypeAdapter, ValidationError
 
-from ..record.base import Duration, seconds
-from .numbers import DIGITS, Unclear, number, shown, unqualified
+from ..record.base import Duration, to_seconds
+from .numbers import DIGITS, UnclearQuantity, format_number, parse_number, strip_qualifiers
 
-__all__ = ["SECONDS", "duration", "iso", "lengths", "unit_length"]
+__all__ = ["SECONDS", "format_iso", "get_unit_seconds", "parse_duration", "parse_lengths"]
 
 SECONDS = {
     "ms": Fraction(1, 1_000),
@@ -36,13 +36,13 @@ _UNITS = {
     for word in words.split()
 }
 _ITEM = re.compile(rf"({DIGITS}|[A-Za-z]+(?=[\s-]))[\s-]*([A-Za-z]+)\.?(?:\s*,\s*|\s+and\s+|\s*)", re.IGNORECASE)
-_BOTH = re.compile(r"(.*?)\s*\((P[0-9DWTHMS]+)\)")
+_WORDS_AND_ISO = re.compile(r"(.*?)\s*\((P[0-9DWTHMS]+)\)")
 _DURATION = TypeAdapter(Duration)
 MAX_LENGTH = 300
 """The maximum length, in characters, of a text that is parsed as a duration."""
 
 
-def unit_length(word: str) -> Fraction | None:
+def get_unit_seconds(word: str) -> Fraction | None:
     """Return the length of a unit in seconds. A capital M alone is refused, since it could mean month, minute or
     million.
     """
@@ -50,64 +50,68 @@ def unit_length(word: str) -> Fraction | None:
     return SECONDS[unit] if unit else None
 
 
-def lengths(text: str) -> list[tuple[Fraction, str]]:
+def parse_lengths(text: str) -> list[tuple[Fraction, str]]:
     """Return the possible durations in seconds, each with a description. The English one comes first."""
-    items, at = [], 0
-    while at < len(text):
-        found = _ITEM.match(text, at)
-        counted = number(found[1]) if found else None
-        length = unit_length(found[2]) if found else None
-        if found is None or counted is None or length is None:
+    items, position = [], 0
+    while position < len(text):
+        match = _ITEM.match(text, position)
+        parsed = parse_number(match[1]) if match else None
+        length = get_unit_seconds(match[2]) if match else None
+        if match is None or parsed is None or length is None:
             return []
-        items.append([(each * length, f"{shown(each)} {found[2]}") for each in counted.readings])
-        at = found.end()
+        items.append([(value * length, f"{format_number(value)} {match[2]}") for value in parsed.readings])
+        position = match.end()
     readings = itertools.product(*items[:6]) if items and len(items) <= 6 else ()
     return [
-        (sum((each for each, _ in reading), Fraction()), " ".join(said for _, said in reading)) for reading in readings
+        (
+            sum((part_length for part_length, _ in reading), Fraction()),
+            " ".join(description for _, description in reading),
+        )
+        for reading in readings
     ]
 
 
-def duration(text: str) -> str | None:
+def parse_duration(text: str) -> str | None:
     """Convert text to an ISO 8601 duration, or return None for other text. Raises Unclear if it is ambiguous."""
-    text = unqualified(" ".join(text.split()))
+    text = strip_qualifiers(" ".join(text.split()))
     if len(text) > MAX_LENGTH:
         return None
-    if both := _BOTH.fullmatch(text):
-        return _same(both[1], both[2])
+    if match := _WORDS_AND_ISO.fullmatch(text):
+        return _reconcile(match[1], match[2])
     if text.startswith("P"):
-        return _valid(text)
+        return _validate_iso(text)
     if text == "0":
         return "PT0S"
-    if number(text):
-        raise Unclear("has no unit", f"Write {text} minutes, {text} hours or {text} days.")
-    readings = lengths(text)
-    whole = [(length, said) for length, said in readings if length.denominator == 1]
-    if readings and not whole:
-        raise Unclear("is not a whole number of seconds", "Write whole seconds.")
-    if readings and (len(whole) > 1 or whole[0] != readings[0]):
-        raise Unclear.between([said for _, said in readings])
-    return iso(int(whole[0][0])) if whole else None
+    if parse_number(text):
+        raise UnclearQuantity("has no unit", f"Write {text} minutes, {text} hours or {text} days.")
+    readings = parse_lengths(text)
+    integer_readings = [(length, description) for length, description in readings if length.denominator == 1]
+    if readings and not integer_readings:
+        raise UnclearQuantity("is not a whole number of seconds", "Write whole seconds.")
+    if readings and (len(integer_readings) > 1 or integer_readings[0] != readings[0]):
+        raise UnclearQuantity.from_readings([description for _, description in readings])
+    return format_iso(int(integer_readings[0][0])) if integer_readings else None
 
 
-def _same(words: str, exact: str) -> str | None:
+def _reconcile(words: str, exact: str) -> str | None:
     """Return the exact value in `15 minutes (PT15M)`, if the words before it mean the same."""
-    kept = _valid(exact)
-    said = duration(words) if kept else None
-    if kept and said and seconds(said) != seconds(kept):
-        raise Unclear.between([words, exact])
-    return kept if said else None
+    from_iso = _validate_iso(exact)
+    from_words = parse_duration(words) if from_iso else None
+    if from_iso and from_words and to_seconds(from_words) != to_seconds(from_iso):
+        raise UnclearQuantity.from_readings([words, exact])
+    return from_iso if from_words else None
 
 
-def _valid(text: str) -> str | None:
+def _validate_iso(text: str) -> str | None:
     try:
         return _DURATION.validate_python(text)
     except ValidationError:
         return None
 
 
-def iso(whole_seconds: int) -> str | None:
+def format_iso(total_seconds: int) -> str | None:
     """Convert seconds to an ISO 8601 duration in its usual form: P7D, PT15M."""
-    days, rest = divmod(whole_seconds, 86_400)
+    days, rest = divmod(total_seconds, 86_400)
     if days > 99_999:
         return None
     hours, rest = divmod(rest, 3_600)

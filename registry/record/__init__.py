@@ -2,7 +2,7 @@
 
 from typing import ClassVar
 
-from .base import Part, listed
+from .base import Part, list_field
 from .consistency import Consistency
 from .contracts import Contract
 from .deduplication import Deduplication
@@ -29,17 +29,17 @@ class DesignRecord(Part):
     """Why the integration exists and how much depends on it."""
     sla: ServiceLevels = ServiceLevels()
     """The service levels that both sides agree on."""
-    parties: tuple[Party, ...] = listed()
+    parties: tuple[Party, ...] = list_field()
     """The systems and teams involved."""
     topology: Topology = Topology()
     """The components between the two sides."""
-    contracts: tuple[Contract, ...] = listed()
+    contracts: tuple[Contract, ...] = list_field()
     """The APIs and queues that are used, with their resilience settings."""
-    events: tuple[Event, ...] = listed()
+    events: tuple[Event, ...] = list_field()
     """The events that are published."""
-    topics: tuple[Topic, ...] = listed()
+    topics: tuple[Topic, ...] = list_field()
     """The topics and queues that carry events."""
-    ordering: tuple[Ordering, ...] = listed()
+    ordering: tuple[Ordering, ...] = list_field()
     """Which messages are processed in order."""
     deduplication: Deduplication = Deduplication()
     """How duplicate messages are detected."""

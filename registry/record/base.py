@@ -50,7 +50,7 @@ class Part(BaseModel):
 
     @model_validator(mode="before")
     @classmethod
-    def _absent_is_absent(cls, data: Any) -> Any:
+    def _drop_absent_values(cls, data: Any) -> Any:
         """Treat empty text, whitespace and empty lists like missing fields, so that they result in the same hash."""
         if not isinstance(data, dict):
             return data
@@ -61,7 +61,7 @@ def _is_absent(value: Any) -> bool:
     return value is None or value == [] or (isinstance(value, str) and (not value or value.isspace()))
 
 
-def stated(
+def optional_field(
     example: Any,
     *,
     ge: int | None = None,
@@ -88,7 +88,7 @@ def stated(
     )
 
 
-def listed(
+def list_field(
     example: Any = None, *, title: str | None = None, widget: str | None = None, protocol: str | None = None
 ) -> Any:
     """Declare an optional list."""
@@ -102,66 +102,70 @@ def listed(
     )
 
 
-def unit_of(name: str, info: FieldInfo) -> str:
+def get_unit(name: str, info: FieldInfo) -> str:
     """Return the unit displayed with a field: its own, the one at the end of its name, or ""."""
     extra = info.json_schema_extra
     if isinstance(extra, dict) and extra.get("unit"):
         return str(extra["unit"])
-    return next((unit for ending, unit in UNITS.items() if name.endswith(ending)), "")
+    return next((unit for suffix, unit in UNITS.items() if name.endswith(suffix)), "")
 
 
-def refuse(kind: str, message: str, fix: str) -> PydanticCustomError:
+def build_error(kind: str, message: str, fix: str) -> PydanticCustomError:
     """Return the error for an invalid value, with the problem and the fix."""
     # Pydantic replaces {placeholders} in the message from the context, which is only used for the fix here.
     return PydanticCustomError(kind, message.replace("{", "(").replace("}", ")"), {"fix": fix})
 
 
-def _printable(text: str) -> str:
-    found = not text.isprintable() and _UNPRINTABLE.search(text)
-    if found:
-        raise refuse(
-            "text", f"contains a character that cannot be displayed (U+{ord(found[0]):04X})", "Remove that character."
+def _validate_printable(text: str) -> str:
+    match = not text.isprintable() and _UNPRINTABLE.search(text)
+    if match:
+        raise build_error(
+            "text", f"contains a character that cannot be displayed (U+{ord(match[0]):04X})", "Remove that character."
         )
     return text
 
 
-def _one_line(text: str) -> str:
+def _validate_one_line(text: str) -> str:
     if "\n" in text:
-        raise refuse("line", "must be one line", "Write it without line breaks.")
-    return _printable(text)
+        raise build_error("line", "must be one line", "Write it without line breaks.")
+    return _validate_printable(text)
 
 
-def _unix_lines(text: Any) -> Any:
+def _normalize_newlines(text: Any) -> Any:
     return text.replace("\r\n", "\n").replace("\r", "\n") if isinstance(text, str) else text
 
 
-def matching(kind: str, pattern: str, message: str, fix: str) -> AfterValidator:
-    whole = re.compile(pattern)
+def build_pattern_validator(kind: str, pattern: str, message: str, fix: str) -> AfterValidator:
+    regex = re.compile(pattern)
 
     def check(text: str) -> str:
-        if not whole.fullmatch(text):
-            raise refuse(kind, message, fix)
+        if not regex.fullmatch(text):
+            raise build_error(kind, message, fix)
         return text
 
     return AfterValidator(check)
 
 
-def _decimal_text(value: Any) -> Any:
+def _to_decimal_text(value: Any) -> Any:
     """Convert numbers from YAML and JSON to decimal text, because floats would make hashes ambiguous."""
     if isinstance(value, bool) or not isinstance(value, int | float):
         return value
     return format(value, "f").rstrip("0").rstrip(".") if isinstance(value, float) else str(value)
 
 
-def _at_most_hundred(text: str) -> str:
+def _validate_percent(text: str) -> str:
     if float(text) > 100:
-        raise refuse("percent", "cannot be more than 100", "Write a number from 0 to 100.")
+        raise build_error("percent", "cannot be more than 100", "Write a number from 0 to 100.")
     return text
 
 
-Line = Annotated[str, Field(max_length=300), AfterValidator(_one_line)]
-Prose = Annotated[str, BeforeValidator(_unix_lines), Field(max_length=20_000), AfterValidator(_printable)]
-Code = Annotated[str, BeforeValidator(_unix_lines), Field(max_length=200_000), AfterValidator(_printable)]
+Line = Annotated[str, Field(max_length=300), AfterValidator(_validate_one_line)]
+Prose = Annotated[
+    str, BeforeValidator(_normalize_newlines), Field(max_length=20_000), AfterValidator(_validate_printable)
+]
+Code = Annotated[
+    str, BeforeValidator(_normalize_newlines), Field(max_length=200_000), AfterValidator(_validate_printable)
+]
 SLUG_PATTERN = r"[a-z0-9](?:[a-z0-9.-]*[a-z0-9])?"
 MAX_SLUG_LENGTH = 100
 
@@ -173,7 +177,7 @@ def is_slug(text: str) -> bool:
 Slug = Annotated[
     str,
     Field(max_length=MAX_SLUG_LENGTH),
-    matching(
+    build_pattern_validator(
         "slug",
         SLUG_PATTERN,
         "is not a valid name",
@@ -183,7 +187,7 @@ Slug = Annotated[
 Url = Annotated[
     str,
     Field(max_length=2_000),
-    matching(
+    build_pattern_validator(
         "url",
         r"https?://[A-Za-z0-9._~\-\[\]:@]+(?:[/?#][^\s<>\"`\\^{}|]*)?",
         "is not a URL",
@@ -193,7 +197,7 @@ Url = Annotated[
 Duration = Annotated[
     str,
     Field(max_length=40),
-    matching(
+    build_pattern_validator(
         "duration",
         r"P(?:\d{1,5}W|(?=\d|T\d)(?:\d{1,5}D)?(?:T(?=\d)(?:\d{1,5}H)?(?:\d{1,6}M)?(?:\d{1,8}S)?)?)",
         "is not an ISO 8601 duration",
@@ -202,18 +206,20 @@ Duration = Annotated[
 ]
 Decimal = Annotated[
     str,
-    BeforeValidator(_decimal_text),
+    BeforeValidator(_to_decimal_text),
     Field(max_length=20),
-    matching("decimal", r"\d{1,12}(?:\.\d{1,6})?", "is not a number", "Write digits, such as 2 or 1.5."),
+    build_pattern_validator("decimal", r"\d{1,12}(?:\.\d{1,6})?", "is not a number", "Write digits, such as 2 or 1.5."),
 ]
 Percent = Annotated[
     str,
-    BeforeValidator(_decimal_text),
+    BeforeValidator(_to_decimal_text),
     Field(max_length=20),
-    matching("percent", r"\d{1,3}(?:\.\d{1,6})?", "is not a percentage", "Write a number from 0 to 100, such as 99.9."),
-    AfterValidator(_at_most_hundred),
+    build_pattern_validator(
+        "percent", r"\d{1,3}(?:\.\d{1,6})?", "is not a percentage", "Write a number from 0 to 100, such as 99.9."
+    ),
+    AfterValidator(_validate_percent),
 ]
-Whole = Annotated[int, Strict()]
+Integer = Annotated[int, Strict()]
 YesNo = Annotated[bool, Strict()]
 Status = Annotated[int, Strict(), Field(ge=100, le=599)]
 Port = Annotated[int, Strict(), Field(ge=1, le=65_535)]
@@ -221,21 +227,22 @@ Port = Annotated[int, Strict(), Field(ge=1, le=65_535)]
 _DURATION = re.compile(r"P(?:(\d+)W)?(?:(\d+)D)?(?:T(?:(\d+)H)?(?:(\d+)M)?(?:(\d+)S)?)?")
 
 
-def seconds(duration: str) -> int:
+def to_seconds(duration: str) -> int:
     """Return the length of an ISO 8601 duration in seconds. Supports weeks, days, hours, minutes and seconds."""
     match = _DURATION.fullmatch(duration)
     if match is None:
         raise ValueError(f"not a duration: {duration!r}")
     return sum(
-        int(count or 0) * each for count, each in zip(match.groups(), (604_800, 86_400, 3_600, 60, 1), strict=True)
+        int(count or 0) * unit_seconds
+        for count, unit_seconds in zip(match.groups(), (604_800, 86_400, 3_600, 60, 1), strict=True)
     )
 
 
-def in_words(duration: str) -> str:
+def format_duration(duration: str) -> str:
     """Format a duration, such as `PT90M` as "1 hour 30 minutes"."""
-    left, words = seconds(duration), []
+    remaining, parts = to_seconds(duration), []
     for unit, length in (("day", 86_400), ("hour", 3_600), ("minute", 60), ("second", 1)):
-        count, left = divmod(left, length)
+        count, remaining = divmod(remaining, length)
         if count:
-            words.append(f"{count} {unit}" if count == 1 else f"{count} {unit}s")
-    return " ".join(words) or "0 seconds"
+            parts.append(f"{count} {unit}" if count == 1 else f"{count} {unit}s")
+    return " ".join(parts) or "0 seconds"

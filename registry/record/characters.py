@@ -4,9 +4,9 @@ import itertools
 import re
 import unicodedata
 
-__all__ = ["MAX_TOLD", "escaped", "is_plain", "told", "visible", "without"]
+__all__ = ["MAX_DESCRIBED", "describe_hidden", "escape_hidden", "is_plain", "remove_hidden", "reveal_hidden"]
 
-MAX_TOLD = 3
+MAX_DESCRIBED = 3
 _HIDDEN = (
     "\u00ad\u034f\u061c\u115f\u1160\u17b4\u17b5\u180e\u200b\u200e\u200f\u2028-\u202e\u2060-\u206f\u3164\ufeff\uffa0"
     "\ufff9-\ufffb\U0001bca0-\U0001bca3\U0001d173-\U0001d17a\U000e0000-\U000e007f"
@@ -20,9 +20,11 @@ _VARIED = "#*0-9\u00a9-\ufdff\ufe10-\ufefe\uff00-\U000e00ff"
 """Characters that a variation selector may follow: emoji, keycaps and symbols with several forms, but no Latin letters.
 """
 _ASCII = bytes(range(128))
-_ANY = re.compile(f"[{_HIDDEN}\u200c\u200d\ufe00-\ufe0f\U000e0100-\U000e01ef]")
+_CANDIDATE_PATTERN = re.compile(f"[{_HIDDEN}\u200c\u200d\ufe00-\ufe0f\U000e0100-\U000e01ef]")
 """A first check that is six times faster, and is sufficient for nearly all texts."""
-_FOUND = re.compile(f"[{_HIDDEN}]|(?<![{_JOINED}])[\u200c\u200d]|(?<![{_VARIED}])[\ufe00-\ufe0f\U000e0100-\U000e01ef]")
+_HIDDEN_PATTERN = re.compile(
+    f"[{_HIDDEN}]|(?<![{_JOINED}])[\u200c\u200d]|(?<![{_VARIED}])[\ufe00-\ufe0f\U000e0100-\U000e01ef]"
+)
 
 
 def is_plain(text: str) -> bool:
@@ -30,44 +32,46 @@ def is_plain(text: str) -> bool:
     if text.isascii():
         return True
     # Whole pages are checked. Dropping their ASCII characters is much faster than searching through them.
-    others = text.encode(errors="surrogatepass").translate(None, _ASCII).decode(errors="surrogatepass")
-    return _ANY.search(others) is None
+    non_ascii = text.encode(errors="surrogatepass").translate(None, _ASCII).decode(errors="surrogatepass")
+    return _CANDIDATE_PATTERN.search(non_ascii) is None
 
 
-def told(text: str) -> str:
+def describe_hidden(text: str) -> str:
     """Describe the hidden characters in a text and their positions, or return ""."""
     if is_plain(text):
         return ""
-    first = itertools.islice(_FOUND.finditer(text), MAX_TOLD + 1)
-    found = [f"{_name(each[0])} at {_place(text, each.start())}" for each in first]
-    more = " and more" if len(found) > MAX_TOLD else ""
-    return f"{', '.join(found[:MAX_TOLD])}{more}"
+    matches = itertools.islice(_HIDDEN_PATTERN.finditer(text), MAX_DESCRIBED + 1)
+    descriptions = [
+        f"{_describe_character(match[0])} at {_describe_position(text, match.start())}" for match in matches
+    ]
+    suffix = " and more" if len(descriptions) > MAX_DESCRIBED else ""
+    return f"{', '.join(descriptions[:MAX_DESCRIBED])}{suffix}"
 
 
-def visible(text: str) -> str:
+def reveal_hidden(text: str) -> str:
     """Replace each hidden character by its code point."""
-    return text if is_plain(text) else _FOUND.sub(lambda found: f"⟨U+{ord(found[0]):04X}⟩", text)
+    return text if is_plain(text) else _HIDDEN_PATTERN.sub(lambda match: f"⟨U+{ord(match[0]):04X}⟩", text)
 
 
-def without(text: str) -> str:
+def remove_hidden(text: str) -> str:
     """Remove hidden characters."""
-    return text if is_plain(text) else _FOUND.sub("", text)
+    return text if is_plain(text) else _HIDDEN_PATTERN.sub("", text)
 
 
-def escaped(text: str) -> str:
+def escape_hidden(text: str) -> str:
     """Escape hidden characters in JSON or quoted YAML. The data stays the same, and all characters become visible."""
-    return text if is_plain(text) else _FOUND.sub(_escape, text)
+    return text if is_plain(text) else _HIDDEN_PATTERN.sub(_escape, text)
 
 
-def _escape(found: re.Match[str]) -> str:
-    units = found[0].encode("utf-16-be")
-    return "".join(f"\\u{units[at : at + 2].hex()}" for at in range(0, len(units), 2))
+def _escape(match: re.Match[str]) -> str:
+    units = match[0].encode("utf-16-be")
+    return "".join(f"\\u{units[offset : offset + 2].hex()}" for offset in range(0, len(units), 2))
 
 
-def _name(character: str) -> str:
+def _describe_character(character: str) -> str:
     return f"{unicodedata.name(character, 'invisible character').lower()} (U+{ord(character):04X})"
 
 
-def _place(text: str, at: int) -> str:
-    line, column = text.count("\n", 0, at) + 1, at - text.rfind("\n", 0, at)
+def _describe_position(text: str, offset: int) -> str:
+    line, column = text.count("\n", 0, offset) + 1, offset - text.rfind("\n", 0, offset)
     return f"line {line}, character {column}" if "\n" in text else f"character {column}"

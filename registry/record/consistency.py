@@ -2,7 +2,7 @@
 
 from typing import ClassVar, Literal
 
-from .base import Part, Prose, Whole, stated
+from .base import Integer, Part, Prose, optional_field
 
 ConsistencyModel = Literal["strong", "eventual", "causal"]
 
@@ -12,9 +12,9 @@ class Consistency(Part):
 
     TITLE: ClassVar[str] = "Consistency"
 
-    model: ConsistencyModel | None = stated("eventual")
+    model: ConsistencyModel | None = optional_field("eventual")
     """Strong, eventual or causal."""
-    max_lag_seconds: Whole | None = stated(60, ge=0, le=31_536_000)
+    max_lag_seconds: Integer | None = optional_field(60, ge=0, le=31_536_000)
     """The longest time until both sides have the same data."""
-    notes: Prose | None = stated("The order page shows “payment pending” until the event arrives.")
+    notes: Prose | None = optional_field("The order page shows “payment pending” until the event arrives.")
     """What users see in the meantime."""

@@ -7,17 +7,17 @@ from pydantic import Field
 from .base import (
     Code,
     Duration,
+    Integer,
     Line,
     Part,
     Prose,
     Slug,
     Status,
     Url,
-    Whole,
     YesNo,
-    listed,
-    matching,
-    stated,
+    build_pattern_validator,
+    list_field,
+    optional_field,
 )
 from .policy import Policy
 
@@ -42,7 +42,7 @@ HTTP = ("rest", "graphql")
 StatusRange = Annotated[
     str,
     Field(max_length=20),
-    matching(
+    build_pattern_validator(
         "status",
         r"[A-Z][A-Z_]{1,18}|[1-5](?:\d\d|xx)(?:[-/][1-5]\d\d)?",
         "is not a status",
@@ -56,19 +56,21 @@ class Authentication(Part):
 
     TITLE: ClassVar[str] = "Authentication"
 
-    type: AuthenticationType | None = stated("oauth2_client_credentials")
+    type: AuthenticationType | None = optional_field("oauth2_client_credentials")
     """The authentication method."""
-    header: Line | None = stated("Authorization: Bearer <token>")
+    header: Line | None = optional_field("Authorization: Bearer <token>")
     """The header that contains the credential."""
-    scopes: tuple[Line, ...] = listed(["payments:write"])
+    scopes: tuple[Line, ...] = list_field(["payments:write"])
     """The scopes the credential needs."""
-    token_endpoint: Url | None = stated("https://auth.example.com/oauth2/token")
+    token_endpoint: Url | None = optional_field("https://auth.example.com/oauth2/token")
     """The URL that issues tokens (OAuth 2)."""
-    token_lifetime: Duration | None = stated("PT1H")
+    token_lifetime: Duration | None = optional_field("PT1H")
     """How long a token is valid."""
-    rotation_period: Duration | None = stated("P90D")
+    rotation_period: Duration | None = optional_field("P90D")
     """How often keys or secrets are replaced."""
-    rotation_process: Prose | None = stated("Two keys are valid for 24 hours; the platform team announces the change.")
+    rotation_process: Prose | None = optional_field(
+        "Two keys are valid for 24 hours; the platform team announces the change."
+    )
     """Who replaces them, and how both sides coordinate it."""
 
 
@@ -78,9 +80,9 @@ class BaseUrl(Part):
     TITLE: ClassVar[str] = "Base URL"
     KEY: ClassVar[str | None] = "environment"
 
-    environment: Slug | None = stated("production")
+    environment: Slug | None = optional_field("production")
     """The environment."""
-    url: Url | None = stated("https://payments.example.com/v1")
+    url: Url | None = optional_field("https://payments.example.com/v1")
     """The address that paths are appended to."""
 
 
@@ -90,11 +92,11 @@ class Header(Part):
     TITLE: ClassVar[str] = "Header"
     KEY: ClassVar[str | None] = "name"
 
-    name: Line | None = stated("X-Request-ID")
+    name: Line | None = optional_field("X-Request-ID")
     """The header's name."""
-    value: Line | None = stated("a UUID, one per request")
+    value: Line | None = optional_field("a UUID, one per request")
     """A fixed value, or a description of the value."""
-    required: YesNo | None = stated(True)
+    required: YesNo | None = optional_field(True)
     """Whether requests without this header are refused."""
 
 
@@ -103,11 +105,11 @@ class Response(Part):
 
     TITLE: ClassVar[str] = "Response"
 
-    status: Status | None = stated(201)
+    status: Status | None = optional_field(201)
     """The HTTP status."""
-    body_schema: Code | None = stated('{"type": "object"}', widget="code", language="json")
+    body_schema: Code | None = optional_field('{"type": "object"}', widget="code", language="json")
     """The body's JSON Schema (2020-12)."""
-    body_example: Code | None = stated(
+    body_example: Code | None = optional_field(
         '{"paymentId": "pay_1"}', widget="code", language="json", example_of="body_schema"
     )
     """An example of the body."""
@@ -124,23 +126,23 @@ class Operation(Part):
     TITLE: ClassVar[str] = "Operation"
     KEY: ClassVar[str | None] = "name"
 
-    name: Slug | None = stated("create-payment")
+    name: Slug | None = optional_field("create-payment")
     """A short name for the operation."""
-    method: Method | None = stated("POST")
+    method: Method | None = optional_field("POST")
     """The HTTP method."""
-    path: Line | None = stated("/payments/{paymentId}")
+    path: Line | None = optional_field("/payments/{paymentId}")
     """The path below the base URL, with parameters in braces."""
-    summary: Line | None = stated("Reserve the amount on the customer's card.")
+    summary: Line | None = optional_field("Reserve the amount on the customer's card.")
     """What it does."""
-    headers: tuple[Header, ...] = listed()
+    headers: tuple[Header, ...] = list_field()
     """The request headers."""
-    request_schema: Code | None = stated('{"type": "object"}', widget="code", language="json")
+    request_schema: Code | None = optional_field('{"type": "object"}', widget="code", language="json")
     """The request body's JSON Schema (2020-12)."""
-    request_example: Code | None = stated(
+    request_example: Code | None = optional_field(
         '{"orderId": "ord_1"}', widget="code", language="json", example_of="request_schema"
     )
     """An example of the request body."""
-    responses: tuple[Response, ...] = listed()
+    responses: tuple[Response, ...] = list_field()
     """Successful responses. Failures belong in the contract's error table."""
 
 
@@ -150,13 +152,15 @@ class Frame(Part):
     TITLE: ClassVar[str] = "Frame"
     KEY: ClassVar[str | None] = "name"
 
-    name: Slug | None = stated("position-update")
+    name: Slug | None = optional_field("position-update")
     """The frame's name."""
-    sent_by: Literal["consumer", "provider"] | None = stated("provider")
+    sent_by: Literal["consumer", "provider"] | None = optional_field("provider")
     """The side that sends it."""
-    body_schema: Code | None = stated('{"type": "object"}', widget="code", language="json")
+    body_schema: Code | None = optional_field('{"type": "object"}', widget="code", language="json")
     """The frame's JSON Schema."""
-    example: Code | None = stated('{"vehicle": "v-1"}', widget="code", language="json", example_of="body_schema")
+    example: Code | None = optional_field(
+        '{"vehicle": "v-1"}', widget="code", language="json", example_of="body_schema"
+    )
     """An example of the frame."""
 
 
@@ -165,33 +169,33 @@ class Definition(Part):
 
     TITLE: ClassVar[str] = "Definition"
 
-    proto: Code | None = stated("service Stock { … }", widget="code", language="proto", protocol="grpc")
+    proto: Code | None = optional_field("service Stock { … }", widget="code", language="proto", protocol="grpc")
     """gRPC: the .proto file with the service and its messages."""
-    graphql: Code | None = stated(
+    graphql: Code | None = optional_field(
         "type Query { … }", widget="code", language="graphql", title="GraphQL", protocol="graphql"
     )
     """GraphQL: the schema, or the queries and mutations that are used."""
-    frames: tuple[Frame, ...] = listed(protocol="websocket")
+    frames: tuple[Frame, ...] = list_field(protocol="websocket")
     """WebSocket: the frames sent by either side."""
-    exchange: Line | None = stated("orders", protocol="amqp")
+    exchange: Line | None = optional_field("orders", protocol="amqp")
     """AMQP: the exchange that messages are published to."""
-    exchange_type: ExchangeType | None = stated("topic", protocol="amqp")
+    exchange_type: ExchangeType | None = optional_field("topic", protocol="amqp")
     """AMQP: how the exchange routes messages."""
-    routing_key: Line | None = stated("order.*", protocol="amqp")
+    routing_key: Line | None = optional_field("order.*", protocol="amqp")
     """AMQP: the routing key. For a topic exchange, a pattern: * matches one word, # any number of words."""
-    message_headers: tuple[Header, ...] = listed(protocol="amqp")
+    message_headers: tuple[Header, ...] = list_field(protocol="amqp")
     """AMQP: the message headers. A headers exchange routes by them."""
-    file_pattern: Line | None = stated("settlement-{date}.csv", protocol="file")
+    file_pattern: Line | None = optional_field("settlement-{date}.csv", protocol="file")
     """Files: the file name, with placeholders such as {date}, strftime's %Y%m%d, or * for any text."""
-    file_format: FileFormat | None = stated("csv", protocol="file")
+    file_format: FileFormat | None = optional_field("csv", protocol="file")
     """Files: the format."""
-    file_encoding: Line | None = stated("UTF-8", protocol="file")
+    file_encoding: Line | None = optional_field("UTF-8", protocol="file")
     """Files: the character encoding."""
-    delimiter: Delimiter | None = stated("semicolon", protocol="file")
+    delimiter: Delimiter | None = optional_field("semicolon", protocol="file")
     """Files: the separator between the fields of a CSV line."""
-    location: Line | None = stated("sftp://files.example.com/settlement/in", protocol="file")
+    location: Line | None = optional_field("sftp://files.example.com/settlement/in", protocol="file")
     """Files: the folder or bucket that contains the files."""
-    schedule: Line | None = stated("30 2 * * * Europe/Amsterdam", protocol="file")
+    schedule: Line | None = optional_field("30 2 * * * Europe/Amsterdam", protocol="file")
     """Files: when they are written or fetched, as cron, an ISO 8601 interval, or words such as daily at 02:30 UTC."""
 
 
@@ -201,13 +205,13 @@ class ErrorRow(Part):
     TITLE: ClassVar[str] = "Error"
     KEY: ClassVar[str | None] = "status"
 
-    status: StatusRange | None = stated("429")
+    status: StatusRange | None = optional_field("429")
     """An HTTP status, a range such as 5xx, or a gRPC code."""
-    code: Line | None = stated("RATE_LIMITED")
+    code: Line | None = optional_field("RATE_LIMITED")
     """The provider's error code."""
-    action: ErrorAction | None = stated("back_off_retry_after")
+    action: ErrorAction | None = optional_field("back_off_retry_after")
     """What the consumer does. Its client library follows this."""
-    notes: Line | None = stated("Wait as long as Retry-After says.")
+    notes: Line | None = optional_field("Wait as long as Retry-After says.")
     """Additional information."""
 
     def covers(self, status: int) -> bool:
@@ -227,34 +231,34 @@ class Contract(Part):
     TITLE: ClassVar[str] = "Contract"
     KEY: ClassVar[str | None] = "name"
 
-    name: Slug | None = stated("payments-api")
+    name: Slug | None = optional_field("payments-api")
     """The contract's name. Services fetch their settings by this name."""
-    protocol: Protocol | None = stated("rest")
+    protocol: Protocol | None = optional_field("rest")
     """The protocol."""
-    consumer: Slug | None = stated("order-service")
+    consumer: Slug | None = optional_field("order-service")
     """The system that calls or reads."""
-    provider: Slug | None = stated("payment-service")
+    provider: Slug | None = optional_field("payment-service")
     """The system that responds or publishes."""
-    idempotent: YesNo | None = stated(True)
+    idempotent: YesNo | None = optional_field(True)
     """Whether repeating a request has no further effect."""
-    idempotency_header: Line | None = stated("Idempotency-Key")
+    idempotency_header: Line | None = optional_field("Idempotency-Key")
     """The header that carries the idempotency key."""
-    expected_requests_per_minute: Whole | None = stated(120, ge=0, le=10_000_000)
+    expected_requests_per_minute: Integer | None = optional_field(120, ge=0, le=10_000_000)
     """Calls per minute on a normal working day. A circuit breaker that needs more calls than this never opens."""
     authentication: Authentication = Authentication()
     """How the consumer authenticates."""
-    base_urls: tuple[BaseUrl, ...] = listed(title="Base URLs")
+    base_urls: tuple[BaseUrl, ...] = list_field(title="Base URLs")
     """The provider's address in each environment."""
-    operations: tuple[Operation, ...] = listed()
+    operations: tuple[Operation, ...] = list_field()
     """The operations, with headers and bodies."""
     definition: Definition = Definition()
     """Details that depend on the protocol."""
-    errors: tuple[ErrorRow, ...] = listed()
+    errors: tuple[ErrorRow, ...] = list_field()
     """What the consumer does after each kind of error."""
     policy: Policy = Policy()
     """Retries, circuit breaker, rate limits and timeouts."""
 
-    def error_for(self, status: int) -> ErrorRow | None:
+    def find_error_row(self, status: int) -> ErrorRow | None:
         """Return the row of the error table that applies to `status`. Exact rows take precedence over ranges."""
         rows = [row for row in self.errors if row.covers(status)]
         return min(rows, key=lambda row: row.status != str(status), default=None)

@@ -20,15 +20,15 @@ from .upgrades import FORMAT, upgrade
 
 __all__ = [
     "FORMAT",
-    "canonical_bytes",
-    "content_hash",
+    "build_json_schema",
     "dump",
-    "json_schema",
+    "hash_content",
+    "hash_sections",
     "parse",
     "parse_section",
     "parse_stored",
-    "section_hashes",
-    "with_value",
+    "replace_value",
+    "to_canonical_bytes",
 ]
 
 MAX_DOCUMENT_SIZE = 2_000_000
@@ -37,49 +37,49 @@ MAX_PROBLEMS = 100
 """The maximum number of problems reported at once."""
 
 
-def parse(document: Mapping[str, Any], *, most_problems: int = MAX_PROBLEMS) -> DesignRecord:
+def parse(document: Mapping[str, Any], *, max_problems: int = MAX_PROBLEMS) -> DesignRecord:
     """Parse a document. Raises InvalidRecord with one problem for each invalid value."""
     if not isinstance(document, Mapping):
         raise InvalidRecord(
             [Problem("", "is not a design record", f"Write sections such as {', '.join(SECTIONS[:3])}.")]
         )
-    record = parse_stored(document, most_problems=most_problems)
-    size = len(canonical_bytes(dump(record)))
+    record = parse_stored(document, max_problems=max_problems)
+    size = len(to_canonical_bytes(dump(record)))
     if size > MAX_DOCUMENT_SIZE:
         message = f"is {size:,} bytes long; the limit is {MAX_DOCUMENT_SIZE:,}"
         raise InvalidRecord([Problem("", message, "Move large examples out of the record.")])
     return record
 
 
-def parse_stored(document: Mapping[str, Any], *, most_problems: int = MAX_PROBLEMS) -> DesignRecord:
+def parse_stored(document: Mapping[str, Any], *, max_problems: int = MAX_PROBLEMS) -> DesignRecord:
     """Parse a document whose size was checked when it was saved. That check takes longer than parsing."""
     try:
         return DesignRecord.model_validate(upgrade(dict(document)))
     except ValidationError as error:
-        raise InvalidRecord(_problems(error, document, most_problems)) from None
+        raise InvalidRecord(_list_problems(error, document, max_problems)) from None
 
 
-def with_value(record: DesignRecord, pointer: str, value: Any) -> DesignRecord:
+def replace_value(record: DesignRecord, pointer: str, value: Any) -> DesignRecord:
     """Return the record with `value` at `pointer`. `value` is plain data, and None removes the current value.
 
     Raises KeyError if the record has no such place, and InvalidRecord if the value is invalid.
     """
-    *above, last = pointers.location(record, pointer)
+    *parent_steps, last = pointers.to_location(record, pointer)
     document = dump(record)
-    here: Any = document
-    for step in above:
+    node: Any = document
+    for step in parent_steps:
         # Plain data omits empty parts, but never items of a list.
-        here = here[step] if isinstance(step, int) else here.setdefault(step, {})
+        node = node[step] if isinstance(step, int) else node.setdefault(step, {})
     if isinstance(last, int) and value is None:
-        del here[last]
+        del node[last]
     else:
-        here[last] = value
+        node[last] = value
     return parse(document)
 
 
-def parse_section(section: str, value: Any, *, most_problems: int = MAX_PROBLEMS) -> Any:
+def parse_section(section: str, value: Any, *, max_problems: int = MAX_PROBLEMS) -> Any:
     """Parse one section to its part, or to a tuple of parts. Raises InvalidRecord like `parse`."""
-    return getattr(parse({section: value}, most_problems=most_problems), section)
+    return getattr(parse({section: value}, max_problems=max_problems), section)
 
 
 def dump(value: Any) -> Any:
@@ -89,56 +89,56 @@ def dump(value: Any) -> Any:
     if isinstance(value, Part):
         fields = vars(value)
         pairs = ((name, dump(fields[name])) for name in value.__pydantic_fields__ if fields[name] not in (None, ()))
-        return {name: each for name, each in pairs if each not in (None, {}, [])}
+        return {name: dumped for name, dumped in pairs if dumped not in (None, {}, [])}
     if isinstance(value, tuple | list):
-        return [dump(each) for each in value]
+        return [dump(element) for element in value]
     return value
 
 
-def canonical_bytes(value: Any) -> bytes:
+def to_canonical_bytes(value: Any) -> bytes:
     """Serialize plain data to its canonical bytes: sorted keys, no spaces, UTF-8. Raises ValueError for floats."""
-    _refuse_floats(value)
+    _reject_floats(value)
     return json.dumps(value, sort_keys=True, separators=(",", ":"), ensure_ascii=False).encode()
 
 
-def content_hash(record: DesignRecord) -> str:
+def hash_content(record: DesignRecord) -> str:
     """Return the SHA-256 of the record's canonical bytes, in hexadecimal."""
-    return _sha256(dump(record))
+    return _hash_value(dump(record))
 
 
-def section_hashes(record: DesignRecord) -> dict[str, str]:
+def hash_sections(record: DesignRecord) -> dict[str, str]:
     """Return the SHA-256 of each section's canonical bytes, in hexadecimal, in the order of the document."""
-    return {section: _sha256(dump(getattr(record, section))) for section in SECTIONS}
+    return {section: _hash_value(dump(getattr(record, section))) for section in SECTIONS}
 
 
 @functools.cache
-def json_schema() -> dict[str, Any]:
+def build_json_schema() -> dict[str, Any]:
     """Return the JSON Schema (2020-12) of a design record, for editors and other tools."""
     schema = DesignRecord.model_json_schema(mode="validation")
     return {"$schema": "https://json-schema.org/draft/2020-12/schema", "title": "Design record", **schema}
 
 
-def _sha256(value: Any) -> str:
-    return hashlib.sha256(canonical_bytes(value)).hexdigest()
+def _hash_value(value: Any) -> str:
+    return hashlib.sha256(to_canonical_bytes(value)).hexdigest()
 
 
-def _refuse_floats(value: Any) -> None:
+def _reject_floats(value: Any) -> None:
     if isinstance(value, float):
         raise ValueError("canonical data hold whole numbers and text, no floats")
     if isinstance(value, dict):
-        for each in value.values():
-            _refuse_floats(each)
+        for child in value.values():
+            _reject_floats(child)
     elif isinstance(value, list):
-        for each in value:
-            _refuse_floats(each)
+        for child in value:
+            _reject_floats(child)
 
 
-def _problems(error: ValidationError, document: Mapping[str, Any], limit: int) -> list[Problem]:
-    found = error.errors(include_url=False, include_input=False)[:limit]
-    return [replace(_problem(details, document), location=details["loc"]) for details in found]
+def _list_problems(error: ValidationError, document: Mapping[str, Any], limit: int) -> list[Problem]:
+    error_details = error.errors(include_url=False, include_input=False)[:limit]
+    return [replace(_build_problem(details, document), location=details["loc"]) for details in error_details]
 
 
-_SAID = {
+_ERROR_MESSAGES = {
     "literal_error": ("is not one of the choices", "Choose {expected}."),
     "int_type": ("is not a whole number", "Write digits only, such as 3."),
     "int_from_float": ("is not a whole number", "Write digits only, such as 3."),
@@ -156,58 +156,62 @@ _SAID = {
 """The problem and the fix for each error type of Pydantic. {placeholders} are replaced from the error's context."""
 
 
-def _problem(details: ErrorDetails, document: Mapping[str, Any]) -> Problem:
+def _build_problem(details: ErrorDetails, document: Mapping[str, Any]) -> Problem:
     context = details.get("ctx", {})
-    part, path = _place(details["loc"], document)
+    part, path = _locate_problem(details["loc"], document)
     if fix := context.get("fix"):
         return Problem(path, details["msg"], str(fix))
     if details["type"] == "extra_forbidden":
-        return _unknown_field(path, str(details["loc"][-1]), part)
-    message, fix = _SAID.get(details["type"], (details["msg"].replace("{", "(").replace("}", ")"), ""))
+        return _build_unknown_field_problem(path, str(details["loc"][-1]), part)
+    message, fix = _ERROR_MESSAGES.get(details["type"], (details["msg"].replace("{", "(").replace("}", ")"), ""))
     return Problem(path, message.format(**context), fix.format(**context))
 
 
-def _unknown_field(path: str, name: str, part: type[Part] | None) -> Problem:
-    known = list(part.model_fields) if part else []
-    near = difflib.get_close_matches(name, known, n=1)
-    fix = f"Did you mean {near[0]}?" if near else f"Valid values: {', '.join(known)}."
+def _build_unknown_field_problem(path: str, name: str, part: type[Part] | None) -> Problem:
+    field_names = list(part.model_fields) if part else []
+    close_matches = difflib.get_close_matches(name, field_names, n=1)
+    fix = f"Did you mean {close_matches[0]}?" if close_matches else f"Valid values: {', '.join(field_names)}."
     return Problem(path, "is not a field of a design record", fix)
 
 
-def _place(location: tuple[int | str, ...], document: Mapping[str, Any]) -> tuple[type[Part] | None, str]:
+def _locate_problem(location: tuple[int | str, ...], document: Mapping[str, Any]) -> tuple[type[Part] | None, str]:
     """Return the part that contains a problem, and its pointer, in which list items are identified by their key in the
     raw document.
     """
     part: type[Part] | None = DesignRecord
-    here: Any = document
+    node: Any = document
     path = ""
     for depth, step in enumerate(location):
-        last = depth == len(location) - 1
+        is_last = depth == len(location) - 1
         if isinstance(step, int):
-            items = here if isinstance(here, list | tuple) else []
-            here = items[step] if step < len(items) else None
-            path += _item_step(here, step, part)
+            items = node if isinstance(node, list | tuple) else []
+            node = items[step] if step < len(items) else None
+            path += _build_item_step(node, step, part)
         else:
-            here = here.get(step) if isinstance(here, Mapping) else None
-            path = pointers.under(path, step)
-            if not last:
-                part = _part_of(part, step)
+            node = node.get(step) if isinstance(node, Mapping) else None
+            path = pointers.join(path, step)
+            if not is_last:
+                part = _get_field_part_type(part, step)
     return part, path
 
 
-def _item_step(raw: Any, index: int, part: type[Part] | None) -> str:
+def _build_item_step(raw: Any, index: int, part: type[Part] | None) -> str:
     key = raw.get(part.KEY) if part is not None and part.KEY and isinstance(raw, Mapping) else None
-    return pointers.item(key) if isinstance(key, str) and 0 < len(key) <= 100 else pointers.place(index)
+    return (
+        pointers.format_key_step(key)
+        if isinstance(key, str) and 0 < len(key) <= 100
+        else pointers.format_index_step(index)
+    )
 
 
-def _part_of(part: type[Part] | None, name: str) -> type[Part] | None:
+def _get_field_part_type(part: type[Part] | None, name: str) -> type[Part] | None:
     """Return the part type of a field, or of its items."""
     if part is None or name not in part.model_fields:
         return None
-    return part_type(part.model_fields[name].annotation)
+    return get_part_type(part.model_fields[name].annotation)
 
 
-def part_type(annotation: Any) -> type[Part] | None:
+def get_part_type(annotation: Any) -> type[Part] | None:
     """Return the Part type in an annotation such as `Retry` or `tuple[Contract, ...]`, or None."""
     if isinstance(annotation, type) and issubclass(annotation, Part):
         return annotation

@@ -2,7 +2,7 @@
 
 from typing import ClassVar
 
-from .base import Code, Line, Part, Slug, listed, stated
+from .base import Code, Line, Part, Slug, list_field, optional_field
 
 
 class Event(Part):
@@ -11,19 +11,21 @@ class Event(Part):
     TITLE: ClassVar[str] = "Event"
     KEY: ClassVar[str | None] = "name"
 
-    name: Line | None = stated("order.PLACED")
+    name: Line | None = optional_field("order.PLACED")
     """A short name: entity.ACTION."""
-    type: Line | None = stated("com.example.orders.order.placed.v1")
+    type: Line | None = optional_field("com.example.orders.order.placed.v1")
     """The CloudEvents type, as a reverse domain name."""
-    source: Line | None = stated("https://orders.example.com/orders")
+    source: Line | None = optional_field("https://orders.example.com/orders")
     """The CloudEvents source: the origin of the event."""
-    subject: Line | None = stated("the order's id")
+    subject: Line | None = optional_field("the order's id")
     """The subject of the event within its source."""
-    published_by: Slug | None = stated("order-service")
+    published_by: Slug | None = optional_field("order-service")
     """The system that publishes it."""
-    consumed_by: tuple[Slug, ...] = listed(["payment-service"])
+    consumed_by: tuple[Slug, ...] = list_field(["payment-service"])
     """The systems that read it."""
-    data_schema: Code | None = stated('{"type": "object"}', widget="code", language="json")
+    data_schema: Code | None = optional_field('{"type": "object"}', widget="code", language="json")
     """The JSON Schema (2020-12) of the event's data."""
-    example: Code | None = stated('{"specversion": "1.0"}', widget="code", language="json", example_of="data_schema")
+    example: Code | None = optional_field(
+        '{"specversion": "1.0"}', widget="code", language="json", example_of="data_schema"
+    )
     """A complete, valid CloudEvents envelope."""

@@ -13,7 +13,7 @@ class Severity(StrEnum):
 
 
 @dataclass(frozen=True, slots=True)
-class Other:
+class RelatedPlace:
     """A related place in the record of another integration."""
 
     integration: str
@@ -25,8 +25,8 @@ class Other:
     @property
     def title(self) -> str:
         """The place in a sentence after "with", such as "1.2 of orders-to-stock"."""
-        word = {"draft": "draft ", "in_review": "in review, "}.get(self.state, "")
-        return f"{word}{self.version} of {self.integration}"
+        prefix = {"draft": "draft ", "in_review": "in review, "}.get(self.state, "")
+        return f"{prefix}{self.version} of {self.integration}"
 
 
 @dataclass(frozen=True, slots=True)
@@ -38,7 +38,7 @@ class Finding:
     path: str
     message: str
     fix: str
-    others: tuple[Other, ...] = ()
+    others: tuple[RelatedPlace, ...] = ()
     """The places in other integrations that were compared."""
 
     @property
@@ -71,5 +71,5 @@ class InvalidRecord(ValueError):
     """
 
     def __init__(self, problems: list[Problem]) -> None:
-        super().__init__("; ".join(f"{each.path or 'record'}: {each.message}" for each in problems))
+        super().__init__("; ".join(f"{problem.path or 'record'}: {problem.message}" for problem in problems))
         self.problems = problems

@@ -4,7 +4,7 @@ from typing import Any
 
 from .base import UNITS
 
-_WORDS = {
+_LABELS = {
     "rest": "REST/HTTPS",
     "grpc": "gRPC",
     "graphql": "GraphQL",
@@ -42,37 +42,40 @@ _WORDS = {
     "sla": "Service levels",
     "base_urls": "Base URLs",
 }
-_UPPER = {"rto": "RTO", "rpo": "RPO", "url": "URL", "p99": "p99", "id": "ID", "http": "HTTP"}
-_CHOSEN = {"protocol", "strategy", "jitter", "kind", "ordering", "forced"}
-_UNIT_ENDINGS = ("_ms", "_seconds", "_percent")
+_ACRONYMS = {"rto": "RTO", "rpo": "RPO", "url": "URL", "p99": "p99", "id": "ID", "http": "HTTP"}
+_CHOICE_SETTINGS = {"protocol", "strategy", "jitter", "kind", "ordering", "forced"}
+_UNIT_SUFFIXES = ("_ms", "_seconds", "_percent")
 
 
-def choice(value: str) -> str:
+def format_choice(value: str) -> str:
     """Return the display name of a choice, such as "OAuth 2 client credentials" for `oauth2_client_credentials`."""
-    return _WORDS.get(value) or (value if value.isupper() else value.replace("_", " ").capitalize())
+    return _LABELS.get(value) or (value if value.isupper() else value.replace("_", " ").capitalize())
 
 
-def field(name: str) -> str:
+def format_field(name: str) -> str:
     """Return the display name of a field, without the unit, which is displayed with the value."""
-    if name in _WORDS:
-        return _WORDS[name]
-    for ending in _UNIT_ENDINGS:
-        name = name.removesuffix(ending)
-    words = " ".join(_UPPER.get(word, word) for word in name.split("_"))
-    return words[:1].upper() + words[1:]
+    if name in _LABELS:
+        return _LABELS[name]
+    for suffix in _UNIT_SUFFIXES:
+        name = name.removesuffix(suffix)
+    label = " ".join(_ACRONYMS.get(word, word) for word in name.split("_"))
+    return label[:1].upper() + label[1:]
 
 
-def setting(name: str, value: Any) -> str:
+def format_setting(name: str, value: Any) -> str:
     """Format the value of a setting with the unit from its name."""
-    unit = next((unit for ending, unit in UNITS.items() if name.endswith(ending)), "")
+    unit = next((unit for suffix, unit in UNITS.items() if name.endswith(suffix)), "")
     if isinstance(value, bool):
         return "yes" if value else "no"
-    if name in _CHOSEN or name.endswith("_action"):
-        return choice(str(value))
+    if name in _CHOICE_SETTINGS or name.endswith("_action"):
+        return format_choice(str(value))
     if isinstance(value, dict):
-        return ", ".join(f"{key}: {setting(key, inner)}" for key, inner in value.items())
+        return ", ".join(f"{key}: {format_setting(key, inner)}" for key, inner in value.items())
     if isinstance(value, list):
-        text = ", ".join(f"{each:,}" if isinstance(each, int) and unit else str(each) for each in value) or "none"
+        text = (
+            ", ".join(f"{element:,}" if isinstance(element, int) and unit else str(element) for element in value)
+            or "none"
+        )
     else:
         text = f"{value:,}" if isinstance(value, int) else str(value)
     return f"{text} {unit}" if unit and text != "none" else text

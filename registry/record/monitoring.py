@@ -2,7 +2,7 @@
 
 from typing import ClassVar, Literal
 
-from .base import Decimal, Duration, Line, Part, Percent, Slug, Url, YesNo, listed, stated
+from .base import Decimal, Duration, Line, Part, Percent, Slug, Url, YesNo, list_field, optional_field
 
 MetricType = Literal["counter", "gauge", "histogram"]
 Condition = Literal["above", "below", "equals"]
@@ -16,19 +16,19 @@ class Metric(Part):
     TITLE: ClassVar[str] = "Metric"
     KEY: ClassVar[str | None] = "name"
 
-    name: Line | None = stated("integration_orders_payments_error_rate")
+    name: Line | None = optional_field("integration_orders_payments_error_rate")
     """The metric's name."""
-    type: MetricType | None = stated("gauge")
+    type: MetricType | None = optional_field("gauge")
     """Counter, gauge or histogram."""
-    condition: Condition | None = stated("above")
+    condition: Condition | None = optional_field("above")
     """Whether the alert is raised above or below the threshold."""
-    threshold: Decimal | None = stated("5")
+    threshold: Decimal | None = optional_field("5")
     """The threshold."""
-    unit: Line | None = stated("%")
+    unit: Line | None = optional_field("%")
     """The threshold's unit."""
-    lasting: Duration | None = stated("PT5M")
+    lasting: Duration | None = optional_field("PT5M")
     """How long the condition must last before the alert is raised."""
-    severity: Severity | None = stated("high")
+    severity: Severity | None = optional_field("high")
     """The severity of the alert."""
 
 
@@ -38,9 +38,9 @@ class Sampling(Part):
     TITLE: ClassVar[str] = "Sampling"
     KEY: ClassVar[str | None] = "environment"
 
-    environment: Slug | None = stated("production")
+    environment: Slug | None = optional_field("production")
     """The environment."""
-    percent: Percent | None = stated("10")
+    percent: Percent | None = optional_field("10")
     """The percentage of calls that are traced."""
 
 
@@ -49,13 +49,13 @@ class Tracing(Part):
 
     TITLE: ClassVar[str] = "Tracing"
 
-    headers: tuple[Line, ...] = listed(["X-Request-ID", "traceparent"])
+    headers: tuple[Line, ...] = list_field(["X-Request-ID", "traceparent"])
     """Headers that are passed on to the next service."""
-    sampling: tuple[Sampling, ...] = listed()
+    sampling: tuple[Sampling, ...] = list_field()
     """The share of calls that are traced in each environment."""
-    tool: Line | None = stated("Tempo")
+    tool: Line | None = optional_field("Tempo")
     """The tracing tool."""
-    dashboard_url: Url | None = stated("https://grafana.example.com/d/orders-payments")
+    dashboard_url: Url | None = optional_field("https://grafana.example.com/d/orders-payments")
     """The dashboard to open first."""
 
 
@@ -64,13 +64,13 @@ class AlertRoute(Part):
 
     TITLE: ClassVar[str] = "Alert route"
 
-    condition: Line | None = stated("Circuit breaker open")
+    condition: Line | None = optional_field("Circuit breaker open")
     """The event that triggers the notification."""
-    channel: Channel | None = stated("pagerduty")
+    channel: Channel | None = optional_field("pagerduty")
     """How the notification is sent."""
-    target: Line | None = stated("checkout-on-call")
+    target: Line | None = optional_field("checkout-on-call")
     """The service, channel, mailbox or URL that receives it."""
-    escalation: Line | None = stated("On-call engineer, then the team lead after 15 minutes")
+    escalation: Line | None = optional_field("On-call engineer, then the team lead after 15 minutes")
     """Who responds, how quickly, and who is next."""
 
     @property
@@ -84,11 +84,11 @@ class Monitoring(Part):
 
     TITLE: ClassVar[str] = "Monitoring"
 
-    metrics: tuple[Metric, ...] = listed()
+    metrics: tuple[Metric, ...] = list_field()
     """The metrics and their alerts."""
     tracing: Tracing = Tracing()
     """How calls are traced."""
-    alert_routes: tuple[AlertRoute, ...] = listed()
+    alert_routes: tuple[AlertRoute, ...] = list_field()
     """Who is notified of which alert."""
-    roll_back_on_alert: YesNo | None = stated(False)
+    roll_back_on_alert: YesNo | None = optional_field(False)
     """Whether a release is rolled back automatically if a critical alert starts within 30 minutes after it."""

@@ -2,7 +2,7 @@
 
 from typing import ClassVar, Literal
 
-from .base import Line, Part, Prose, stated
+from .base import Line, Part, Prose, optional_field
 
 Guarantee = Literal["strict", "best_effort", "none"]
 
@@ -13,11 +13,11 @@ class Ordering(Part):
     TITLE: ClassVar[str] = "Ordering"
     KEY: ClassVar[str | None] = "topic"
 
-    topic: Line | None = stated("orders.events")
+    topic: Line | None = optional_field("orders.events")
     """The topic or queue."""
-    guarantee: Guarantee | None = stated("strict")
+    guarantee: Guarantee | None = optional_field("strict")
     """Strict order, best effort, or none."""
-    scope: Line | None = stated("tenantId")
+    scope: Line | None = optional_field("tenantId")
     """Where the order applies: within a message key, or globally."""
-    notes: Prose | None = stated("Partitioned by tenantId.")
+    notes: Prose | None = optional_field("Partitioned by tenantId.")
     """How the order is guaranteed, and what can break it."""

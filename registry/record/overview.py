@@ -2,7 +2,7 @@
 
 from typing import ClassVar, Literal
 
-from .base import Line, Part, Prose, Url, listed, stated
+from .base import Line, Part, Prose, Url, list_field, optional_field
 
 IntegrationType = Literal["synchronous", "asynchronous", "bidirectional", "file_based"]
 Criticality = Literal["critical", "high", "medium", "low"]
@@ -15,11 +15,11 @@ class Link(Part):
     TITLE: ClassVar[str] = "Link"
     KEY: ClassVar[str | None] = "title"
 
-    title: Line | None = stated("Payment runbook")
+    title: Line | None = optional_field("Payment runbook")
     """The name shown for the link."""
-    kind: LinkKind | None = stated("runbook")
+    kind: LinkKind | None = optional_field("runbook")
     """What it leads to: source code, a runbook, a dashboard, a decision (ADR) or documentation."""
-    url: Url | None = stated("https://wiki.example.com/runbooks/payments")
+    url: Url | None = optional_field("https://wiki.example.com/runbooks/payments")
     """The address."""
 
 
@@ -28,15 +28,15 @@ class Overview(Part):
 
     TITLE: ClassVar[str] = "Overview"
 
-    project: Line | None = stated("Checkout renewal")
+    project: Line | None = optional_field("Checkout renewal")
     """The project or programme this integration belongs to."""
-    type: IntegrationType | None = stated("synchronous")
+    type: IntegrationType | None = optional_field("synchronous")
     """How the two sides communicate: calls, events or queues, both, or files."""
-    criticality: Criticality | None = stated("critical")
+    criticality: Criticality | None = optional_field("critical")
     """The business impact of a failure. It determines how complete this record must be."""
-    purpose: Prose | None = stated("Take the customer's money once, and only once, when an order is placed.")
+    purpose: Prose | None = optional_field("Take the customer's money once, and only once, when an order is placed.")
     """What the business uses this integration for, in a sentence or two."""
-    impact_if_down: Prose | None = stated("No one can pay: about 1,400 orders an hour are lost at peak.")
+    impact_if_down: Prose | None = optional_field("No one can pay: about 1,400 orders an hour are lost at peak.")
     """What stops working, for whom, and the cost while it is unavailable."""
-    links: tuple[Link, ...] = listed()
+    links: tuple[Link, ...] = list_field()
     """Repository, runbook, dashboards and decisions. They are shown on every page of the integration."""

@@ -2,7 +2,7 @@
 
 from typing import ClassVar, Literal
 
-from .base import Line, Part, Slug, stated
+from .base import Line, Part, Slug, optional_field
 
 PartyRole = Literal["consumer", "provider"]
 
@@ -13,11 +13,11 @@ class Party(Part):
     TITLE: ClassVar[str] = "Party"
     KEY: ClassVar[str | None] = "system"
 
-    role: PartyRole | None = stated("consumer")
+    role: PartyRole | None = optional_field("consumer")
     """Consumer (calls) or provider (responds)."""
-    system: Slug | None = stated("order-service")
+    system: Slug | None = optional_field("order-service")
     """The system's name in the catalogue."""
-    team: Slug | None = stated("checkout")
+    team: Slug | None = optional_field("checkout")
     """The team that owns the system. Its lead signs for this party."""
-    contact: Line | None = stated("checkout@example.com")
+    contact: Line | None = optional_field("checkout@example.com")
     """The team's e-mail address, chat channel or pager."""

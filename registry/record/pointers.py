@@ -14,69 +14,69 @@ from .base import Part
 _STEP = re.compile(r"\.?([a-z_][a-z0-9_]*)|\[((?:\\.|[^\]\\])*)\]")
 
 
-def item(key: str) -> str:
+def format_key_step(key: str) -> str:
     """Return the step for the list item with this key."""
     escaped = key.replace("\\", "\\\\").replace("]", "\\]")
     return f"[\\{escaped}]" if escaped.startswith("#") else f"[{escaped}]"
 
 
-def place(index: int) -> str:
+def format_index_step(index: int) -> str:
     """Return the step for the list item at this index, starting at 0."""
     return f"[#{index + 1}]"
 
 
-def under(pointer: str, name: str) -> str:
+def join(pointer: str, name: str) -> str:
     """Return the pointer of the field `name` in the part at `pointer`."""
     return f"{pointer}.{name}" if pointer else name
 
 
-def item_steps(items: Sequence[Any]) -> list[str]:
+def list_item_steps(items: Sequence[Any]) -> list[str]:
     """Return the steps of a list's items: by key if it is unique, else by position."""
-    taken: set[str] = set()
+    used_keys: set[str] = set()
     steps = []
-    for index, each in enumerate(items):
-        key = each.item_key if isinstance(each, Part) else None
-        steps.append(item(key) if key and key not in taken else place(index))
-        taken.add(key or "")
+    for index, element in enumerate(items):
+        key = element.item_key if isinstance(element, Part) else None
+        steps.append(format_key_step(key) if key and key not in used_keys else format_index_step(index))
+        used_keys.add(key or "")
     return steps
 
 
-def fields(part: Part, pointer: str = "") -> Iterator[tuple[str, str, Any]]:
+def iter_fields(part: Part, pointer: str = "") -> Iterator[tuple[str, str, Any]]:
     """Yield the fields of one part as (pointer, name, value)."""
     for name in type(part).model_fields:
-        yield under(pointer, name), name, getattr(part, name)
+        yield join(pointer, name), name, getattr(part, name)
 
 
 def walk(part: Part, pointer: str = "") -> Iterator[tuple[str, Part]]:
     """Yield `part` and all parts in it with their pointers, in the order of the document."""
     yield pointer, part
-    for at, _, value in fields(part, pointer):
+    for field_pointer, _, value in iter_fields(part, pointer):
         if isinstance(value, Part):
-            yield from walk(value, at)
+            yield from walk(value, field_pointer)
         elif isinstance(value, tuple) and value and isinstance(value[0], Part):
-            for step, each in zip(item_steps(value), value, strict=True):
-                yield from walk(each, at + step)
+            for step, child in zip(list_item_steps(value), value, strict=True):
+                yield from walk(child, field_pointer + step)
 
 
-def steps(pointer: str) -> list[str]:
+def split(pointer: str) -> list[str]:
     """Split a pointer into its steps: field names, and list items in brackets. Raises ValueError if it is malformed."""
-    found, end = [], 0
+    steps, end = [], 0
     for match in _STEP.finditer(pointer):
         if match.start() != end:
             break
-        found.append(match[1] or match[0])
+        steps.append(match[1] or match[0])
         end = match.end()
     if end != len(pointer):
         raise ValueError(f"not a pointer: {pointer!r}")
-    return found
+    return steps
 
 
 def resolve(part: Part, pointer: str) -> Any:
     """Return the value at `pointer`. Raises KeyError if there is none, and ValueError if the pointer is malformed."""
     value: Any = part
-    for step in steps(pointer):
+    for step in split(pointer):
         if step.startswith("["):
-            value = _item_at(value, step, pointer)
+            value = _get_item(value, step, pointer)
         elif isinstance(value, Part) and step in type(value).model_fields:
             value = getattr(value, step)
         else:
@@ -84,23 +84,25 @@ def resolve(part: Part, pointer: str) -> Any:
     return value
 
 
-def _item_at(items: Any, step: str, pointer: str) -> Any:
+def _get_item(items: Any, step: str, pointer: str) -> Any:
     if isinstance(items, tuple):
-        for name, each in zip(item_steps(items), items, strict=True):
+        for name, element in zip(list_item_steps(items), items, strict=True):
             if name == step:
-                return each
+                return element
     raise KeyError(pointer)
 
 
-def location(part: Part, pointer: str) -> tuple[int | str, ...]:
+def to_location(part: Part, pointer: str) -> tuple[int | str, ...]:
     """Convert a pointer to names and list positions in the part's plain data. Raises the same errors as `resolve`."""
-    here: Any = part
-    found: list[int | str] = []
-    for step in steps(pointer):
+    node: Any = part
+    location: list[int | str] = []
+    for step in split(pointer):
         if not step.startswith("["):
-            found.append(step)
-            here = resolve(here, step) if isinstance(here, Part) else _item_at(None, step, pointer)
+            location.append(step)
+            node = resolve(node, step) if isinstance(node, Part) else _get_item(None, step, pointer)
         else:
-            found.append(item_steps(here).index(step) if isinstance(here, tuple) and step in item_steps(here) else -1)
-            here = _item_at(here, step, pointer)
-    return tuple(found)
+            location.append(
+                list_item_steps(node).index(step) if isinstance(node, tuple) and step in list_item_steps(node) else -1
+            )
+            node = _get_item(node, step, pointer)
+    return tuple(location)

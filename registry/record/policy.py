@@ -3,7 +3,7 @@
 from decimal import Decimal as Number
 from typing import ClassVar, Literal
 
-from .base import Decimal, Part, Slug, Status, Whole, YesNo, listed, stated
+from .base import Decimal, Integer, Part, Slug, Status, YesNo, list_field, optional_field
 
 Strategy = Literal["exponential", "fixed", "explicit"]
 Jitter = Literal["full", "equal", "none"]
@@ -16,25 +16,25 @@ class Retry(Part):
 
     TITLE: ClassVar[str] = "Retry"
 
-    max_retries: Whole | None = stated(3, ge=0, le=10)
+    max_retries: Integer | None = optional_field(3, ge=0, le=10)
     """Retries after the first attempt. 0 turns retries off."""
-    retry_on_statuses: tuple[Status, ...] = listed([500, 502, 503, 429])
+    retry_on_statuses: tuple[Status, ...] = list_field([500, 502, 503, 429])
     """HTTP statuses that are retried."""
-    retry_on_network_errors: YesNo | None = stated(True)
+    retry_on_network_errors: YesNo | None = optional_field(True)
     """Whether refused or broken connections and timeouts are retried."""
-    strategy: Strategy | None = stated("exponential")
+    strategy: Strategy | None = optional_field("exponential")
     """Exponential or fixed delays, or a list of delays."""
-    base_delay_ms: Whole | None = stated(200, ge=1, le=DAY_MS)
+    base_delay_ms: Integer | None = optional_field(200, ge=1, le=DAY_MS)
     """The delay before the first retry."""
-    multiplier: Decimal | None = stated("2")
+    multiplier: Decimal | None = optional_field("2")
     """The factor by which each delay grows (exponential only)."""
-    max_delay_ms: Whole | None = stated(5_000, ge=1, le=DAY_MS)
+    max_delay_ms: Integer | None = optional_field(5_000, ge=1, le=DAY_MS)
     """The maximum delay."""
-    delays_ms: tuple[Whole, ...] = listed([200, 400, 800])
+    delays_ms: tuple[Integer, ...] = list_field([200, 400, 800])
     """One delay per retry (explicit only)."""
-    jitter: Jitter | None = stated("full")
+    jitter: Jitter | None = optional_field("full")
     """How much of each delay is random, so that consumers don't retry at the same moment."""
-    attempt_timeout_ms: Whole | None = stated(2_000, ge=1, le=DAY_MS)
+    attempt_timeout_ms: Integer | None = optional_field(2_000, ge=1, le=DAY_MS)
     """The time limit of a single attempt."""
 
     @property
@@ -56,7 +56,7 @@ class Retry(Part):
             waits = tuple(int(min(self.base_delay_ms * factor, Number(DAY_MS))) for factor in factors)
         return tuple(min(wait, self.max_delay_ms or wait) for wait in waits)
 
-    def longest_ms(self) -> int | None:
+    def compute_longest_ms(self) -> int | None:
         """The maximum duration of a call with all attempts and delays in ms, without the total timeout."""
         waits = self.waits_ms()
         if waits is None or self.attempts is None or self.attempt_timeout_ms is None:
@@ -69,17 +69,17 @@ class CircuitBreaker(Part):
 
     TITLE: ClassVar[str] = "Circuit breaker"
 
-    failure_percent: Whole | None = stated(50, ge=1, le=100)
+    failure_percent: Integer | None = optional_field(50, ge=1, le=100)
     """The circuit breaker opens when this percentage of calls in the window fails."""
-    window_seconds: Whole | None = stated(30, ge=1, le=3_600)
+    window_seconds: Integer | None = optional_field(30, ge=1, le=3_600)
     """The period in which calls are counted."""
-    minimum_calls: Whole | None = stated(20, ge=1, le=1_000_000)
+    minimum_calls: Integer | None = optional_field(20, ge=1, le=1_000_000)
     """The circuit breaker stays closed with fewer calls than this in the window."""
-    open_seconds: Whole | None = stated(30, ge=1, le=86_400)
+    open_seconds: Integer | None = optional_field(30, ge=1, le=86_400)
     """How long calls fail immediately before a trial call is made."""
-    half_open_calls: Whole | None = stated(1, ge=1, le=1_000)
+    half_open_calls: Integer | None = optional_field(1, ge=1, le=1_000)
     """Trial calls that must succeed before the circuit breaker closes."""
-    alert_after_seconds: Whole | None = stated(20, ge=1, le=86_400)
+    alert_after_seconds: Integer | None = optional_field(20, ge=1, le=86_400)
     """An alert is raised after the circuit breaker has been open for this long."""
 
 
@@ -88,21 +88,21 @@ class RateLimit(Part):
 
     TITLE: ClassVar[str] = "Rate limits"
 
-    requests_per_minute: Whole | None = stated(600, ge=1, le=10_000_000)
+    requests_per_minute: Integer | None = optional_field(600, ge=1, le=10_000_000)
     """Requests allowed in any 60 seconds."""
-    requests_per_minute_action: LimitAction | None = stated("reject_with_retry_after")
+    requests_per_minute_action: LimitAction | None = optional_field("reject_with_retry_after")
     """What happens to requests above the limit per minute."""
-    burst_per_second: Whole | None = stated(20, ge=1, le=1_000_000)
+    burst_per_second: Integer | None = optional_field(20, ge=1, le=1_000_000)
     """Requests allowed in one second."""
-    burst_action: LimitAction | None = stated("reject_immediately")
+    burst_action: LimitAction | None = optional_field("reject_immediately")
     """What happens to requests above the limit per second."""
-    daily_quota: Whole | None = stated(500_000, ge=1, le=10_000_000_000, unit="per day")
+    daily_quota: Integer | None = optional_field(500_000, ge=1, le=10_000_000_000, unit="per day")
     """Requests allowed in 24 hours."""
-    daily_action: LimitAction | None = stated("reject_and_contact_support")
+    daily_action: LimitAction | None = optional_field("reject_and_contact_support")
     """What happens to requests above the daily quota."""
-    provider_requests_per_minute: Whole | None = stated(1_200, ge=1, le=10_000_000)
+    provider_requests_per_minute: Integer | None = optional_field(1_200, ge=1, le=10_000_000)
     """The limit enforced by the provider, including retries."""
-    provider_limit_is_shared: YesNo | None = stated(True)
+    provider_limit_is_shared: YesNo | None = optional_field(True)
     """Yes if all consumers share the provider's limit, no if each has its own."""
 
 
@@ -111,11 +111,11 @@ class Timeouts(Part):
 
     TITLE: ClassVar[str] = "Timeouts"
 
-    connect_ms: Whole | None = stated(500, ge=1, le=600_000)
+    connect_ms: Integer | None = optional_field(500, ge=1, le=600_000)
     """Time limit for establishing a connection."""
-    read_ms: Whole | None = stated(2_000, ge=1, le=DAY_MS)
+    read_ms: Integer | None = optional_field(2_000, ge=1, le=DAY_MS)
     """Time limit for receiving the first byte."""
-    total_ms: Whole | None = stated(10_000, ge=1, le=DAY_MS)
+    total_ms: Integer | None = optional_field(10_000, ge=1, le=DAY_MS)
     """Time limit for the whole call, including retries and delays."""
 
 
@@ -125,7 +125,7 @@ class EnvironmentPolicy(Part):
     TITLE: ClassVar[str] = "Environment"
     KEY: ClassVar[str | None] = "environment"
 
-    environment: Slug | None = stated("staging")
+    environment: Slug | None = optional_field("staging")
     """The environment these values apply to."""
     retry: Retry = Retry()
     """Retry settings for this environment."""
@@ -150,15 +150,15 @@ class Policy(Part):
     """How many requests are allowed."""
     timeouts: Timeouts = Timeouts()
     """How long to wait."""
-    environments: tuple[EnvironmentPolicy, ...] = listed()
+    environments: tuple[EnvironmentPolicy, ...] = list_field()
     """Settings that differ between environments."""
 
     def inside(self, environment: str) -> "Policy":
         """Return the policy for `environment`, with its own values instead of the general ones."""
-        own = next((each for each in self.environments if each.environment == environment), None)
-        if own is None:
+        overrides = next((policy for policy in self.environments if policy.environment == environment), None)
+        if overrides is None:
             return self.model_copy(update={"environments": ()})
-        parts = {name: _over(getattr(own, name), getattr(self, name)) for name in LIVE_PARTS}
+        parts = {name: _apply_overrides(getattr(overrides, name), getattr(self, name)) for name in LIVE_PARTS}
         return self.model_copy(update={**parts, "environments": ()})
 
 
@@ -170,6 +170,8 @@ LIVE_PARTS: dict[str, type[Part]] = {
 }
 
 
-def _over(own: Part, common: Part) -> Part:
-    stated_here = {name: value for name in type(own).model_fields if (value := getattr(own, name)) not in (None, ())}
-    return common.model_copy(update=stated_here)
+def _apply_overrides(overrides: Part, common: Part) -> Part:
+    set_values = {
+        name: value for name in type(overrides).model_fields if (value := getattr(overrides, name)) not in (None, ())
+    }
+    return common.model_copy(update=set_values)

@@ -2,7 +2,7 @@
 
 from typing import ClassVar
 
-from .base import Line, Part, Prose, listed, stated
+from .base import Line, Part, Prose, list_field, optional_field
 
 
 class SagaStep(Part):
@@ -11,15 +11,15 @@ class SagaStep(Part):
     TITLE: ClassVar[str] = "Step"
     KEY: ClassVar[str | None] = "name"
 
-    name: Line | None = stated("Reserve stock")
+    name: Line | None = optional_field("Reserve stock")
     """The step's name."""
-    service: Line | None = stated("stock-service")
+    service: Line | None = optional_field("stock-service")
     """The service that performs the step."""
-    action: Line | None = stated("POST /reservations")
+    action: Line | None = optional_field("POST /reservations")
     """The action, such as a request."""
-    compensation: Line | None = stated("DELETE /reservations/{id}")
+    compensation: Line | None = optional_field("DELETE /reservations/{id}")
     """The action that undoes the step. Write “none needed” if there is nothing to undo."""
-    notes: Prose | None = stated("A reservation lapses by itself after 30 minutes.")
+    notes: Prose | None = optional_field("A reservation lapses by itself after 30 minutes.")
     """Additional information about undoing the step."""
 
 
@@ -28,7 +28,7 @@ class Saga(Part):
 
     TITLE: ClassVar[str] = "Saga"
 
-    orchestrator: Line | None = stated("order-service")
+    orchestrator: Line | None = optional_field("order-service")
     """The service that coordinates the steps."""
-    steps: tuple[SagaStep, ...] = listed()
+    steps: tuple[SagaStep, ...] = list_field()
     """The steps, in order."""

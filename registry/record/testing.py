@@ -2,7 +2,7 @@
 
 from typing import ClassVar, Literal
 
-from .base import Line, Part, Prose, Slug, Url, listed, stated
+from .base import Line, Part, Prose, Slug, Url, list_field, optional_field
 
 ScenarioKind = Literal["happy", "error"]
 
@@ -12,11 +12,11 @@ class Pact(Part):
 
     TITLE: ClassVar[str] = "Contract testing (Pact)"
 
-    broker_url: Url | None = stated("https://pact.example.com")
+    broker_url: Url | None = optional_field("https://pact.example.com")
     """The URL of the Pact broker."""
-    consumer: Line | None = stated("order-service")
+    consumer: Line | None = optional_field("order-service")
     """The consumer's name in the broker."""
-    provider: Line | None = stated("payment-service")
+    provider: Line | None = optional_field("payment-service")
     """The provider's name in the broker."""
 
 
@@ -27,11 +27,11 @@ class TestEnvironment(Part):
     TITLE: ClassVar[str] = "Test environment"
     KEY: ClassVar[str | None] = "name"
 
-    name: Slug | None = stated("staging")
+    name: Slug | None = optional_field("staging")
     """The environment."""
-    purpose: Line | None = stated("Full integration with the staging provider")
+    purpose: Line | None = optional_field("Full integration with the staging provider")
     """What is tested there."""
-    trigger: Line | None = stated("Every merge to main")
+    trigger: Line | None = optional_field("Every merge to main")
     """What starts the tests."""
 
 
@@ -41,13 +41,13 @@ class Scenario(Part):
     TITLE: ClassVar[str] = "Scenario"
     KEY: ClassVar[str | None] = "title"
 
-    title: Line | None = stated("Provider returns 500")
+    title: Line | None = optional_field("Provider returns 500")
     """The situation."""
-    kind: ScenarioKind | None = stated("error")
+    kind: ScenarioKind | None = optional_field("error")
     """A normal case or an error."""
-    expected: Prose | None = stated("The breaker opens after the threshold.")
+    expected: Prose | None = optional_field("The breaker opens after the threshold.")
     """The expected result."""
-    how_verified: Line | None = stated("Automated, in staging, every night")
+    how_verified: Line | None = optional_field("Automated, in staging, every night")
     """How the result is checked."""
 
 
@@ -58,7 +58,7 @@ class Testing(Part):
 
     pact: Pact = Pact()
     """Contract tests with Pact."""
-    environments: tuple[TestEnvironment, ...] = listed()
+    environments: tuple[TestEnvironment, ...] = list_field()
     """The environments for tests, and what starts them."""
-    scenarios: tuple[Scenario, ...] = listed()
+    scenarios: tuple[Scenario, ...] = list_field()
     """Situations and their expected results."""

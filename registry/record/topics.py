@@ -2,7 +2,7 @@
 
 from typing import ClassVar, Literal
 
-from .base import Duration, Line, Part, Whole, listed, stated
+from .base import Duration, Integer, Line, Part, list_field, optional_field
 
 TopicKind = Literal["topic", "queue"]
 
@@ -13,23 +13,23 @@ class Topic(Part):
     TITLE: ClassVar[str] = "Topic"
     KEY: ClassVar[str | None] = "name"
 
-    name: Line | None = stated("orders.events")
+    name: Line | None = optional_field("orders.events")
     """The topic's or queue's name on the broker."""
-    kind: TopicKind | None = stated("topic")
+    kind: TopicKind | None = optional_field("topic")
     """A topic keeps messages for many consumers. A queue delivers each message to one."""
-    broker: Line | None = stated("kafka-main")
+    broker: Line | None = optional_field("kafka-main")
     """The broker that hosts it."""
-    partitions: Whole | None = stated(12, ge=1, le=10_000)
+    partitions: Integer | None = optional_field(12, ge=1, le=10_000)
     """The number of partitions (1 for a queue)."""
-    replication_factor: Whole | None = stated(3, ge=1, le=20)
+    replication_factor: Integer | None = optional_field(3, ge=1, le=20)
     """The number of brokers that store each message."""
-    retention: Duration | None = stated("P7D")
+    retention: Duration | None = optional_field("P7D")
     """How long messages are kept."""
-    key: Line | None = stated("tenantId")
+    key: Line | None = optional_field("tenantId")
     """The message key. Messages with the same key are processed in order."""
-    producer: Line | None = stated("order-service")
+    producer: Line | None = optional_field("order-service")
     """The system that publishes."""
-    consumer_groups: tuple[Line, ...] = listed(["payment-workers"])
+    consumer_groups: tuple[Line, ...] = list_field(["payment-workers"])
     """The consumer groups that read it."""
-    dead_letter: Line | None = stated("orders.events.dlq")
+    dead_letter: Line | None = optional_field("orders.events.dlq")
     """The topic or queue for messages that could not be processed."""

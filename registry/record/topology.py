@@ -2,7 +2,7 @@
 
 from typing import ClassVar
 
-from .base import Line, Part, stated
+from .base import Line, Part, optional_field
 
 
 class Topology(Part):
@@ -10,19 +10,19 @@ class Topology(Part):
 
     TITLE: ClassVar[str] = "Topology"
 
-    consumer_service: Line | None = stated("OrderService")
+    consumer_service: Line | None = optional_field("OrderService")
     """The consumer's service that makes the calls or reads the events."""
-    provider_service: Line | None = stated("PaymentService")
+    provider_service: Line | None = optional_field("PaymentService")
     """The provider's service that responds or publishes."""
-    gateway: Line | None = stated("Edge gateway")
+    gateway: Line | None = optional_field("Edge gateway")
     """The API gateway or load balancer that calls pass through."""
-    queue: Line | None = stated("orders.events")
+    queue: Line | None = optional_field("orders.events")
     """The queue or topic between the two sides."""
-    dead_letter_queue: Line | None = stated("orders.events.dlq")
+    dead_letter_queue: Line | None = optional_field("orders.events.dlq")
     """The queue for messages that could not be processed."""
-    alert_system: Line | None = stated("PagerDuty")
+    alert_system: Line | None = optional_field("PagerDuty")
     """The system that notifies people on call."""
-    provider_store: Line | None = stated("payments-db")
+    provider_store: Line | None = optional_field("payments-db")
     """The provider's database."""
-    worker: Line | None = stated("PaymentEventWorker")
+    worker: Line | None = optional_field("PaymentEventWorker")
     """The provider's process that publishes or processes events."""

@@ -9,13 +9,13 @@ from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass
 from typing import Any, Self
 
-from registry.quantities.plurals import counted
+from registry.quantities.plurals import format_count
 
 from ..record import DesignRecord
-from ..record.base import Part, in_words
+from ..record.base import Part, format_duration
 from ..record.contracts import Contract
 from ..record.events import Event as EventPart
-from ..record.findings import Finding, Other, Severity
+from ..record.findings import Finding, RelatedPlace, Severity
 from ..record.overview import Overview
 from ..record.policy import RateLimit, Retry, Timeouts
 from ..record.topics import Topic as TopicPart
@@ -151,7 +151,7 @@ def _finding(rule: Rule, remark: Remark, own: Facts) -> Finding:
     )
 
 
-def _others(about: Iterable[Fact], own: Facts) -> tuple[Other, ...]:
+def _others(about: Iterable[Fact], own: Facts) -> tuple[RelatedPlace, ...]:
     """The first place in each other integration, in the order of what is said."""
     found = {each.owner.slug: other(each) for each in reversed(list(about)) if each.owner.slug != own.owner.slug}
     order = dict.fromkeys(each.owner.slug for each in about)
@@ -204,7 +204,7 @@ def chain_retries(landscape: Landscape, own: Facts) -> Iterator[Remark]:
 
 def _multiplied(call: Call, environment: str, worst: Worst, *, is_least: bool) -> Remark:
     first, *others = worst.factors
-    factors = " × ".join([counted(first, "attempt", "attempts"), *(f"{each:,}" for each in others)])
+    factors = " × ".join([format_count(first, "attempt", "attempts"), *(f"{each:,}" for each in others)])
     own = worst.factors[worst.calls.index(call)]
     least = "at least " if is_least or not worst.is_exact else ""
     last = worst.calls[-1].provider
@@ -270,7 +270,9 @@ def chain_impatient(landscape: Landscape, own: Facts) -> Iterator[Remark]:
         if found:
             environment, takes, above = max(found, key=lambda each: each[1] - each[2][0][0])
             waits, way = above[0]
-            more = f", and {counted(len(above) - 1, 'other times', 'others time')} out too" if len(above) > 1 else ""
+            more = (
+                f", and {format_count(len(above) - 1, 'other times', 'others time')} out too" if len(above) > 1 else ""
+            )
             yield Remark(
                 call.field("total_ms", environment),
                 f"This call may take {takes:,} ms{_in(environment)}, but {way[0].consumer} waits {waits:,} ms for "
@@ -430,7 +432,7 @@ TOPIC_FIELDS: dict[str, tuple[str, Callable[[Any], str]]] = {
     "kind": ("is a {}", str),
     "partitions": ("has {} partitions", "{:,}".format),
     "key": ("has the key {}", str),
-    "retention_seconds": ("keeps messages for {}", lambda value: in_words(f"PT{value}S")),
+    "retention_seconds": ("keeps messages for {}", lambda value: format_duration(f"PT{value}S")),
 }
 """What all who describe a topic must agree on, and how it is said."""
 

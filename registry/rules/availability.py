@@ -2,7 +2,7 @@
 
 from decimal import Decimal
 
-from ..record.base import in_words, seconds
+from ..record.base import format_duration, to_seconds
 from ..record.findings import Severity
 from ..record.sla import ServiceLevels
 from .base import Place, Said, rule
@@ -23,10 +23,10 @@ def rto_breaks_availability(place: Place[ServiceLevels]) -> Said:
     if rto is None or share is None:
         return
     allowed = int(MONTH * (100 - Decimal(share)) / 100)
-    if seconds(rto) > allowed:
+    if to_seconds(rto) > allowed:
         yield (
             "rto",
-            f"The integration may be down for {in_words(rto)} at a time, but {share} % allows "
-            f"{in_words(f'PT{allowed}S')} a month.",
+            f"The integration may be down for {format_duration(rto)} at a time, but {share} % allows "
+            f"{format_duration(f'PT{allowed}S')} a month.",
             "Shorten the RTO, or promise a lower availability.",
         )

@@ -5,7 +5,7 @@ from collections.abc import Callable, Iterable, Iterator, Mapping
 from dataclasses import dataclass, field
 from typing import Any, Generic, TypeVar
 
-from ..definitions.schemas import bounded
+from ..definitions.schemas import limit_validation
 from ..record import DesignRecord, pointers
 from ..record.base import Part
 from ..record.contracts import Contract
@@ -94,7 +94,7 @@ def help_of(check: Callable[..., Any]) -> str:
 def check(record: DesignRecord, catalog: Catalog | None = None) -> list[Finding]:
     """Everything the rules say about a record, in the document's order."""
     found: dict[Finding, Finding | None] = {}
-    with bounded():
+    with limit_validation():
         for place in places(record, catalog):
             for each in _BY_PART.get(type(place.part), ()):
                 for said in each.check(place):
@@ -112,7 +112,7 @@ def in_order(record: DesignRecord, findings: Iterable[Finding]) -> list[Finding]
 
 def _finding(rule: Rule, pointer: str, said: tuple[Any, ...]) -> Finding:
     severity = said[3] if len(said) == 4 else rule.severity
-    return Finding(rule.code, severity, pointers.under(pointer, said[0]) if said[0] else pointer, said[1], said[2])
+    return Finding(rule.code, severity, pointers.join(pointer, said[0]) if said[0] else pointer, said[1], said[2])
 
 
 def places(record: DesignRecord, catalog: Catalog | None = None) -> Iterator[Place[Part]]:
@@ -134,13 +134,13 @@ def places(record: DesignRecord, catalog: Catalog | None = None) -> Iterator[Pla
 
 def _in_environments(place: Place[Policy]) -> Iterator[Place[Part]]:
     policy, seen = place.part, set()
-    for step, each in zip(pointers.item_steps(policy.environments), policy.environments, strict=True):
+    for step, each in zip(pointers.list_item_steps(policy.environments), policy.environments, strict=True):
         if each.environment is None or each.environment in seen:
             continue
         seen.add(each.environment)
         root = f"{place.pointer}.environments{step}"
         for pointer, part in pointers.walk(policy.inside(each.environment)):
-            here, common = (pointers.under(at, pointer) if pointer else at for at in (root, place.pointer))
+            here, common = (pointers.join(at, pointer) if pointer else at for at in (root, place.pointer))
             yield Place(part, here, place.record, place.catalog, place.contract, common)
 
 
@@ -154,7 +154,7 @@ class _Positions:
     def __call__(self, path: str) -> tuple[int, ...]:
         value: Any = self._record
         at, position = "", []
-        for step in pointers.steps(path):
+        for step in pointers.split(path):
             if step.startswith("["):
                 index = self._steps(at, value)[step]
                 value = value[index]
@@ -162,11 +162,11 @@ class _Positions:
             else:
                 index = list(type(value).model_fields).index(step)
                 value = getattr(value, step)
-                at = pointers.under(at, step)
+                at = pointers.join(at, step)
             position.append(index)
         return tuple(position)
 
     def _steps(self, at: str, items: tuple[Any, ...]) -> dict[str, int]:
         if at not in self._items:
-            self._items[at] = {step: index for index, step in enumerate(pointers.item_steps(items))}
+            self._items[at] = {step: index for index, step in enumerate(pointers.list_item_steps(items))}
         return self._items[at]

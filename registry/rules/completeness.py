@@ -82,7 +82,7 @@ def _of_protocol(*protocols: str) -> Callable[[Place[Part]], bool]:
     def speaks(place: Place[Part]) -> bool:
         return place.contract.protocol in protocols
 
-    speaks.__doc__ = f"contracts over {' or '.join(map(labels.choice, protocols))}"
+    speaks.__doc__ = f"contracts over {' or '.join(map(labels.format_choice, protocols))}"
     return speaks
 
 
@@ -294,7 +294,7 @@ def _absence(part: type[Part], name: str) -> str:
 
 
 def _title(part: type[Part], name: str) -> str:
-    return part.model_fields[name].title or labels.field(name)
+    return part.model_fields[name].title or labels.format_field(name)
 
 
 def _mend(part: type[Part], name: str) -> str:
@@ -317,7 +317,7 @@ def _shown(example: object) -> str:
 def _help(needed: Needed) -> str:
     words = {"E": "an error", "W": "a warning", "H": "a suggestion", "-": "allowed"}
     levels = ", ".join(f"{words[letter]} for {name}" for name, letter in zip(CRITICALITIES, needed.levels, strict=True))
-    types = [labels.choice(name).lower() for name, letter in TYPES.items() if letter in needed.types]
+    types = [labels.format_choice(name).lower() for name, letter in TYPES.items() if letter in needed.types]
     asked = "every type of integration" if needed.types == "SABF" else f"integrations that are {' or '.join(types)}"
     where = f", only for {needed.only.__doc__}" if needed.only.__doc__ else ""
     fields = " ".join(f"{_title(needed.part, name)}: {_mend(needed.part, name)}" for name in needed.fields)

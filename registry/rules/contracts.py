@@ -5,7 +5,7 @@ from collections import Counter
 from collections.abc import Iterator
 
 from ..record import DesignRecord, labels, pointers
-from ..record.base import in_words, seconds
+from ..record.base import format_duration, to_seconds
 from ..record.contracts import HTTP, Authentication, Contract, ErrorRow, Operation
 from ..record.findings import Severity
 from .base import Place, Said, rule
@@ -203,10 +203,10 @@ def rotation_slow(place: Place[Authentication]) -> Said:
     Replace credentials more often, ideally automatically.
     """
     period = place.part.rotation_period
-    if period is not None and seconds(period) > YEAR:
+    if period is not None and to_seconds(period) > YEAR:
         yield (
             "rotation_period",
-            f"Credentials change every {in_words(period)}.",
+            f"Credentials change every {format_duration(period)}.",
             "Change them every 90 days, such as P90D.",
         )
 
@@ -222,11 +222,11 @@ def token_outlives_key(place: Place[Authentication]) -> Said:
     Use a shorter token lifetime, or replace keys less often.
     """
     period, lifetime = place.part.rotation_period, place.part.token_lifetime
-    if period is not None and lifetime is not None and seconds(lifetime) >= seconds(period):
+    if period is not None and lifetime is not None and to_seconds(lifetime) >= to_seconds(period):
         yield (
             "token_lifetime",
-            f"A token lives for {in_words(lifetime)}, but keys change every {in_words(period)}.",
-            f"Use much less than {in_words(period)}, such as PT1H.",
+            f"A token lives for {format_duration(lifetime)}, but keys change every {format_duration(period)}.",
+            f"Use much less than {format_duration(period)}, such as PT1H.",
         )
 
 
@@ -240,10 +240,10 @@ def token_long_lived(place: Place[Authentication]) -> Said:
     Use a lifetime of hours at most.
     """
     lifetime = place.part.token_lifetime
-    if lifetime is not None and seconds(lifetime) > DAY:
+    if lifetime is not None and to_seconds(lifetime) > DAY:
         yield (
             "token_lifetime",
-            f"A leaked token works for up to {in_words(lifetime)}.",
+            f"A leaked token works for up to {format_duration(lifetime)}.",
             "Use a day at most, such as PT1H.",
         )
 
@@ -257,7 +257,7 @@ def plain_http(place: Place[Contract]) -> Said:
     Use https. Plain HTTP is allowed for localhost.
     """
     contract = place.part
-    steps = pointers.item_steps(contract.base_urls)
+    steps = pointers.list_item_steps(contract.base_urls)
     addresses = [(f"base_urls{step}.url", each.url) for step, each in zip(steps, contract.base_urls, strict=True)]
     for field, url in (*addresses, ("authentication.token_endpoint", contract.authentication.token_endpoint)):
         if url and url.startswith("http://") and not re.match(r"http://(localhost|127\.|\[::1\])", url):
@@ -377,7 +377,7 @@ def refresh_impossible(place: Place[Contract]) -> Said:
         if row.action == "refresh_credentials_and_retry_once":
             yield (
                 "errors",
-                f"{row.status} refreshes credentials; {labels.choice(kind)} has no credentials that can be refreshed.",
+                f"{row.status} refreshes credentials; {labels.format_choice(kind)} has no credentials that can be refreshed.",
                 "Use “alert and stop”.",
             )
 
@@ -393,7 +393,7 @@ def errors_uncovered(place: Place[Contract]) -> Said:
     """
     if place.part.protocol not in HTTP or not place.part.errors:
         return
-    missing = [status for status in EXPECTED_ERRORS if place.part.error_for(status) is None]
+    missing = [status for status in EXPECTED_ERRORS if place.part.find_error_row(status) is None]
     if missing:
         yield "errors", f"Not covered: {listing(missing)}.", "Add rows for them."
 

@@ -1,24 +1,24 @@
 """What each protocol needs: sources that can be read, exchanges and keys that agree, names and times of files."""
 
 from ..definitions import files, graphql, proto, routing, schedules, sources
-from ..definitions.flaws import Flaw
+from ..definitions.flaws import SyntaxProblem
 from ..record import labels
 from ..record.contracts import Definition
 from ..record.findings import Severity
 from .base import Place, Said, rule
 
 
-def _proto(place: Place[Definition]) -> proto.Read | None:
+def _proto(place: Place[Definition]) -> proto.ParseResult | None:
     text = place.part.proto
-    return proto.read(text) if text is not None and sources.is_read(place.record, place.part) else None
+    return proto.read(text) if text is not None and sources.is_within_limit(place.record, place.part) else None
 
 
-def _graphql(place: Place[Definition]) -> graphql.Read | None:
+def _graphql(place: Place[Definition]) -> graphql.ParseResult | None:
     text = place.part.graphql
-    return graphql.read(text) if text is not None and sources.is_read(place.record, place.part) else None
+    return graphql.read(text) if text is not None and sources.is_within_limit(place.record, place.part) else None
 
 
-def _at(flaw: Flaw) -> str:
+def _at(flaw: SyntaxProblem) -> str:
     text = str(flaw)
     return f"{text[:1].upper()}{text[1:]}."
 
@@ -48,7 +48,7 @@ def source_unchecked(place: Place[Definition]) -> Said:
 
     Keep only the services and types that this integration uses. The record can also be submitted as it is.
     """
-    if not sources.is_read(place.record, place.part):
+    if not sources.is_within_limit(place.record, place.part):
         for name in ("proto", "graphql"):
             if getattr(place.part, name) is not None:
                 message = f"The sources of this record are longer than {sources.MAX_LENGTH:,} characters together."
@@ -69,7 +69,7 @@ def proto_invalid(place: Place[Definition]) -> Said:
     Correct the source at the line and column shown.
     """
     found = _proto(place)
-    for flaw in found.flaws if found else ():
+    for flaw in found.problems if found else ():
         yield "proto", _at(flaw), flaw.fix
 
 
@@ -84,7 +84,7 @@ def proto_import_missing(place: Place[Definition]) -> Said:
     Copy the parts you use into the source, or state where the file is kept when you submit.
     """
     found = _proto(place)
-    for each in proto.missing(found.file) if found and found.file else ():
+    for each in proto.list_missing_imports(found.file) if found and found.file else ():
         yield (
             "proto",
             f"Line {each.at.line}, column {each.at.column}: {each.name[:200]} is not in the record.",
@@ -125,7 +125,7 @@ def graphql_invalid(place: Place[Definition]) -> Said:
     Correct the source at the line and column shown.
     """
     found = _graphql(place)
-    for flaw in found.flaws if found else ():
+    for flaw in found.problems if found else ():
         yield "graphql", _at(flaw), flaw.fix
 
 
@@ -156,7 +156,7 @@ def routing_unfit(place: Place[Definition]) -> Said:
 
     Correct the key or the exchange type. In patterns, * stands for one word between dots and # for any number of words.
     """
-    yield from routing.flaws(place.part)
+    yield from routing.find_problems(place.part)
 
 
 @rule("exchange-type-missing", Severity.HINT, "The exchange's type is not stated", on=Definition)
@@ -203,7 +203,7 @@ def file_pattern_invalid(place: Place[Definition]) -> Said:
     Write placeholders in braces, and dates in braces or as strftime codes. * and ? stand for any characters.
     """
     pattern = place.part.file_pattern
-    for wrong, fix in files.read(pattern).wrong if pattern is not None else ():
+    for wrong, fix in files.read(pattern).problems if pattern is not None else ():
         yield "file_pattern", f"In {pattern} {wrong}.", fix
 
 
@@ -216,10 +216,10 @@ def file_format_unfit(place: Place[Definition]) -> Said:
     Correct the name or the format.
     """
     own = place.part
-    if not files.fits(own):
+    if not files.has_matching_extension(own):
         yield (
             "file_format",
-            f"{own.file_pattern} ends in .{files.extension(own.file_pattern or '')}.",
+            f"{own.file_pattern} ends in .{files.get_extension(own.file_pattern or '')}.",
             ("Correct the name or the format."),
         )
 
@@ -235,10 +235,14 @@ def file_text_unfit(place: Place[Definition]) -> Said:
     """
     own = place.part
     if own.delimiter is not None and own.file_format is not None and own.file_format != "csv":
-        yield "delimiter", f"{labels.choice(own.file_format)} has no delimiter.", "Remove it, or correct the format."
+        yield (
+            "delimiter",
+            f"{labels.format_choice(own.file_format)} has no delimiter.",
+            "Remove it, or correct the format.",
+        )
     if own.file_encoding is not None and own.file_format is not None and own.file_format in ("parquet", "avro"):
-        yield "file_encoding", f"{labels.choice(own.file_format)} is not a text format.", "Remove the encoding."
-    elif own.file_encoding is not None and (flaw := files.encoding_flaw(own.file_encoding)):
+        yield "file_encoding", f"{labels.format_choice(own.file_format)} is not a text format.", "Remove the encoding."
+    elif own.file_encoding is not None and (flaw := files.find_encoding_problem(own.file_encoding)):
         yield "file_encoding", f"{flaw}.", "Write one such as UTF-8 or ISO-8859-1."
 
 
@@ -252,7 +256,7 @@ def schedule_invalid(place: Place[Definition]) -> Said:
     Correct it, or describe the schedule in words.
     """
     if place.part.schedule is not None:
-        for wrong, fix in schedules.read(place.part.schedule).wrong:
+        for wrong, fix in schedules.read(place.part.schedule).problems:
             yield "schedule", f"{wrong[:1].upper()}{wrong[1:]}.", fix
 
 

@@ -6,7 +6,7 @@ from datetime import datetime
 from typing import Any
 
 from ..definitions import schemas
-from ..definitions.bodies import WITH_JSON, Pair, compared, pair
+from ..definitions.bodies import WITH_JSON, Body, get_body, validate_example
 from ..record.base import Part
 from ..record.events import Event
 from ..record.findings import Severity
@@ -21,13 +21,13 @@ def json_unreadable(place: Place[Part]) -> Said:
 
     Correct the JSON at the line and column shown.
     """
-    both = pair(place.part)
+    both = get_body(place.part)
     for name, text in ((both.schema_field, both.schema), (both.example_field, both.example)):
         if text is not None and schemas.read(text).problem:
             yield name, f"Is not JSON: {schemas.read(text).problem}.", schemas.read(text).fix
 
 
-def _sound_schema(both: Pair) -> Any:
+def _sound_schema(both: Body) -> Any:
     """The schema where it is readable JSON; None else."""
     return (
         schemas.read(both.schema).value if both.schema is not None and not schemas.read(both.schema).problem else None
@@ -43,10 +43,10 @@ def schema_invalid(place: Place[Part]) -> Said:
 
     Correct the schema at the place shown. Write definitions under $defs and refer to them as #/$defs/Name.
     """
-    both = pair(place.part)
+    both = get_body(place.part)
     if both.schema is None or schemas.read(both.schema).problem:
         return
-    flaw = schemas.flaw(both.schema)
+    flaw = schemas.find_problem(both.schema)
     if flaw:
         yield both.schema_field, f"Is not a JSON Schema (2020-12): {flaw}", "Fix the schema there."
 
@@ -60,8 +60,8 @@ def schema_remote(place: Place[Part]) -> Said:
 
     Copy the definition under $defs.
     """
-    both = pair(place.part)
-    for reference in schemas.remote_references(_sound_schema(both)):
+    both = get_body(place.part)
+    for reference in schemas.list_remote_references(_sound_schema(both)):
         yield (
             both.schema_field,
             f"Refers to {reference[:200]}.",
@@ -78,8 +78,8 @@ def schema_pattern_risky(place: Place[Part]) -> Said:
 
     Write the pattern without nested repetition. Examples are not checked against such patterns here.
     """
-    both = pair(place.part)
-    for pattern in dict.fromkeys(schemas.patterns(_sound_schema(both))):
+    both = get_body(place.part)
+    for pattern in dict.fromkeys(schemas.iter_patterns(_sound_schema(both))):
         if schemas.is_risky(pattern):
             yield (
                 both.schema_field,
@@ -97,8 +97,8 @@ def example_mismatch(place: Place[Part]) -> Said:
 
     Correct the example or the schema. For events, the schema describes the data inside the envelope.
     """
-    both = pair(place.part)
-    found = compared(both)
+    both = get_body(place.part)
+    found = validate_example(both)
     if found is not None and found.wrong:
         yield both.example_field, f"Does not match its schema: {found}.", "Correct the example or the schema."
 
@@ -112,8 +112,8 @@ def example_unchecked(place: Place[Part]) -> Said:
 
     Shorten the example, or simplify the schema. The record can also be submitted as it is.
     """
-    both = pair(place.part)
-    found = compared(both)
+    both = get_body(place.part)
+    found = validate_example(both)
     if found is not None and found.is_unchecked:
         yield both.example_field, "Is too large or too deep to be checked against its schema.", "Shorten it."
 

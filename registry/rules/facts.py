@@ -4,11 +4,11 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field, replace
 from typing import Any
 
-from ..definitions.schemas import schema_hash
+from ..definitions.schemas import hash_schema
 from ..record import DesignRecord, pointers
-from ..record.base import seconds
+from ..record.base import to_seconds
 from ..record.contracts import Contract
-from ..record.findings import Other
+from ..record.findings import RelatedPlace
 from ..record.policy import Policy
 from .completeness import CALLS
 
@@ -85,7 +85,7 @@ class Call:
         if not self.path.endswith("]"):
             return self.path
         differs = name in self.environments.get(environment, {})
-        own = f".environments{pointers.item(environment)}" if differs else ""
+        own = f".environments{pointers.format_key_step(environment)}" if differs else ""
         return f"{self.path}.policy{own}.{FIELDS[name]}"
 
 
@@ -132,14 +132,14 @@ def facts(record: DesignRecord, owner: Owner) -> Facts:
     return Facts(owner, tuple(_calls(record, owner)), tuple(_topics(record, owner)), tuple(_events(record, owner)))
 
 
-def other(fact: Fact) -> Other:
+def other(fact: Fact) -> RelatedPlace:
     """A fact as a finding of another integration refers to it."""
-    return Other(fact.owner.slug, fact.owner.version, fact.owner.state, fact.path)
+    return RelatedPlace(fact.owner.slug, fact.owner.version, fact.owner.state, fact.path)
 
 
 def numbers(policy: Policy) -> Numbers:
     """What a policy comes to, wherever no environment says otherwise."""
-    longest = policy.retry.longest_ms()
+    longest = policy.retry.compute_longest_ms()
     return Numbers(
         policy.retry.attempts,
         # Listed delays may be any number while a rule calls them wrong.
@@ -165,7 +165,7 @@ def _differing(common: Numbers, own: Numbers) -> dict[str, Any]:
 
 
 def _calls(record: DesignRecord, owner: Owner) -> Iterator[Call]:
-    for step, each in zip(pointers.item_steps(record.contracts), record.contracts, strict=True):
+    for step, each in zip(pointers.list_item_steps(record.contracts), record.contracts, strict=True):
         yield _call(each, owner, f"contracts{step}")
 
 
@@ -182,8 +182,8 @@ def _call(contract: Contract, owner: Owner, path: str) -> Call:
 
 
 def _topics(record: DesignRecord, owner: Owner) -> Iterator[Topic]:
-    for step, each in zip(pointers.item_steps(record.topics), record.topics, strict=True):
-        kept = None if each.retention is None else seconds(each.retention)
+    for step, each in zip(pointers.list_item_steps(record.topics), record.topics, strict=True):
+        kept = None if each.retention is None else to_seconds(each.retention)
         yield Topic(
             owner,
             f"topics{step}",
@@ -197,6 +197,6 @@ def _topics(record: DesignRecord, owner: Owner) -> Iterator[Topic]:
 
 
 def _events(record: DesignRecord, owner: Owner) -> Iterator[Event]:
-    for step, each in zip(pointers.item_steps(record.events), record.events, strict=True):
-        hashed = schema_hash(each.data_schema) if each.data_schema else ""
+    for step, each in zip(pointers.list_item_steps(record.events), record.events, strict=True):
+        hashed = hash_schema(each.data_schema) if each.data_schema else ""
         yield Event(owner, f"events{step}", each.type or "", hashed)

@@ -8,7 +8,7 @@ from pydantic import AfterValidator, BaseModel, ConfigDict, Field, ValidationErr
 from pydantic_core import SchemaError, SchemaValidator, core_schema
 
 from ..record import DesignRecord, documents, pointers
-from ..record.base import Part, Slug, seconds
+from ..record.base import Part, Slug, to_seconds
 from ..record.findings import Finding, InvalidRecord, Problem, Severity
 
 __all__ = ["HouseRule", "check", "parse"]
@@ -20,7 +20,7 @@ Scalar = bool | int | float | str
 def _number(value: Any) -> float | None:
     """Read a number, or an ISO 8601 duration as seconds."""
     try:
-        return float(seconds(value) if str(value).startswith("P") else value)
+        return float(to_seconds(value) if str(value).startswith("P") else value)
     except (TypeError, ValueError, OverflowError):
         return None
 
@@ -124,7 +124,7 @@ def _part_at(part: type[Part] | None, path: str) -> type[Part] | None:
         known = part.model_fields if part else {}
         if name not in known:
             raise ValueError(f"{name[:80]} in {path[:200]} is not a field; here are: {', '.join(known) or 'no fields'}")
-        part = documents.part_type(known[name].annotation)
+        part = documents.get_part_type(known[name].annotation)
     return part
 
 
@@ -173,9 +173,9 @@ def _walk(value: Any, pointer: str, names: list[str]) -> Iterator[tuple[str, Any
     if value is None or value == ():
         yield pointer, None
     elif isinstance(value, tuple):
-        for step, each in zip(pointers.item_steps(value), value, strict=True):
+        for step, each in zip(pointers.list_item_steps(value), value, strict=True):
             yield from _walk(each, pointer + step, names)
     elif names:
-        yield from _walk(getattr(value, names[0]), pointers.under(pointer, names[0]), names[1:])
+        yield from _walk(getattr(value, names[0]), pointers.join(pointer, names[0]), names[1:])
     else:
         yield pointer, value

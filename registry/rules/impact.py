@@ -3,7 +3,7 @@
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 
-from ..record.findings import Other
+from ..record.findings import RelatedPlace
 from .across import MAX_OTHERS, Landscape, owners_of, route
 from .chains import LIMITLESS, Network, Worst
 from .facts import EVERYWHERE, Call, Event, Fact, Facts, Topic, other
@@ -21,7 +21,7 @@ class Impact:
 
     text: str
     verdict: str
-    others: tuple[Other, ...] = ()
+    others: tuple[RelatedPlace, ...] = ()
 
 
 def impact(before: Facts, after: Facts, elsewhere: Facts, *, is_whole: bool = True) -> list[Impact]:
@@ -174,7 +174,7 @@ def _events(before: Iterable[Event], after: Iterable[Event], elsewhere: Iterable
         yield Impact(f"The event {kind} is also used by {owners_of(theirs)}: {change}.", "neutral", _others(theirs, ()))
 
 
-def _others(facts: Iterable[Fact], own: tuple[Fact | None, ...]) -> tuple[Other, ...]:
+def _others(facts: Iterable[Fact], own: tuple[Fact | None, ...]) -> tuple[RelatedPlace, ...]:
     """The first place in each other integration."""
     slugs = {each.owner.slug for each in own if each is not None}
     found = {each.owner.slug: other(each) for each in reversed(list(facts)) if each.owner.slug not in slugs}

@@ -170,7 +170,7 @@ def limit_unhandled(place: Place[RateLimit]) -> Said:
     """
     limit, contract = place.part, place.contract
     rejects = {limit.requests_per_minute_action, limit.burst_action, limit.daily_action} & set(REJECTIONS)
-    if rejects and contract.protocol in HTTP and contract.errors and contract.error_for(429) is None:
+    if rejects and contract.protocol in HTTP and contract.errors and contract.find_error_row(429) is None:
         yield (
             "requests_per_minute_action",
             "Calls beyond the limit get 429, but the error table has no row for it.",

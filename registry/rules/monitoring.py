@@ -4,7 +4,7 @@ import re
 from decimal import Decimal
 
 from ..record import DesignRecord
-from ..record.base import in_words, seconds
+from ..record.base import format_duration, to_seconds
 from ..record.findings import Severity
 from ..record.monitoring import AlertRoute, Metric, Monitoring, Tracing
 from .base import Place, Said, rule
@@ -114,11 +114,11 @@ def alert_after_rto(place: Place[Metric]) -> Said:
     metric, rto = place.part, place.record.sla.rto
     if metric.severity != "critical" or metric.lasting is None or rto is None:
         return
-    if seconds(metric.lasting) >= seconds(rto) > 0:
+    if to_seconds(metric.lasting) >= to_seconds(rto) > 0:
         yield (
             "lasting",
-            f"The alert waits for {in_words(metric.lasting)}, but the integration may be down for "
-            f"at most {in_words(rto)}.",
+            f"The alert waits for {format_duration(metric.lasting)}, but the integration may be down for "
+            f"at most {format_duration(rto)}.",
             "Alert after a small part of the RTO, such as PT2M.",
         )
 
@@ -137,10 +137,10 @@ def circuit_alert_never(place: Place[Metric]) -> Said:
     longest = max((each for each in opened if each is not None), default=None)
     if metric.lasting is None or longest is None or metric.condition != "equals":
         return
-    if re.search(r"circuit|breaker", metric.name or "", re.IGNORECASE) and seconds(metric.lasting) > longest:
+    if re.search(r"circuit|breaker", metric.name or "", re.IGNORECASE) and to_seconds(metric.lasting) > longest:
         yield (
             "lasting",
-            f"The alert waits for {in_words(metric.lasting)}, but a breaker is open for {longest:,} s at a time.",
+            f"The alert waits for {format_duration(metric.lasting)}, but a breaker is open for {longest:,} s at a time.",
             f"For alerts of your own, use {longest:,} s or less.",
         )
 

@@ -7,7 +7,7 @@ from functools import cache
 from ..record import DesignRecord, pointers
 from ..record.base import Part
 from ..record.contracts import BaseUrl, Contract
-from ..record.documents import part_type
+from ..record.documents import get_part_type
 from ..record.events import Event
 from ..record.findings import Severity
 from ..record.monitoring import AlertRoute, Sampling
@@ -35,12 +35,14 @@ def key_twice(place: Place[DesignRecord]) -> Said:
     for pointer, part in pointers.walk(place.record):
         for name in _lists(type(part)):
             for key in _repeated(getattr(part, name)):
-                yield pointers.under(pointer, name), f"{key[:100]} is used twice.", "Rename or merge them."
+                yield pointers.join(pointer, name), f"{key[:100]} is used twice.", "Rename or merge them."
 
 
 @cache
 def _lists(part: type[Part]) -> tuple[str, ...]:
-    return tuple(name for name, info in part.model_fields.items() if part_type(info.annotation) and info.default == ())
+    return tuple(
+        name for name, info in part.model_fields.items() if get_part_type(info.annotation) and info.default == ()
+    )
 
 
 def _repeated(value: tuple[Part, ...]) -> Iterator[str]:

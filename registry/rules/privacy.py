@@ -5,7 +5,7 @@ from collections.abc import Iterator
 from typing import Any
 
 from ..definitions import schemas
-from ..definitions.bodies import WITH_JSON, pair
+from ..definitions.bodies import WITH_JSON, get_body
 from ..record.base import Part
 from ..record.contracts import Authentication, BaseUrl, Definition, Frame, Header, Operation, Response
 from ..record.events import Event
@@ -43,11 +43,11 @@ def personal_data_unmarked(place: Place[Part]) -> Said:
 
     Add x-pii to the property and state how it is protected, or send an id instead.
     """
-    both = pair(place.part)
+    both = get_body(place.part)
     if both.schema is None or schemas.read(both.schema).problem:
         return
     named = dict.fromkeys(
-        name for name, said in schemas.properties(schemas.read(both.schema).value) if _is_bare(name, said)
+        name for name, said in schemas.iter_properties(schemas.read(both.schema).value) if _is_bare(name, said)
     )
     for name in named:
         yield (
@@ -77,7 +77,7 @@ def personal_data_example(place: Place[Part]) -> Said:
 
     Replace it with made-up data.
     """
-    both = pair(place.part)
+    both = get_body(place.part)
     text = (both.example or "")[: schemas.MAX_SIZE]
     for found in dict.fromkeys(_real_data(text)):
         yield both.example_field, f"Contains {found}.", "Replace it with made-up data, such as anna@example.com."

@@ -3,7 +3,7 @@
 from collections.abc import Iterator
 
 from ..record import DesignRecord, pointers
-from ..record.characters import told
+from ..record.characters import describe_hidden
 from ..record.findings import Severity
 from .base import Place, Said, rule
 
@@ -19,14 +19,14 @@ def invisible_characters(place: Place[DesignRecord]) -> Said:
     U+202E.
     """
     for pointer, text in _texts(place.record):
-        if said := told(text):
+        if said := describe_hidden(text):
             yield pointer, f"Contains {said}.", "Delete it, or type the text again."
 
 
 def _texts(record: DesignRecord) -> Iterator[tuple[str, str]]:
     """Every text of a record with its field. Texts of a list have one line each, to say which is meant."""
     for at, part in pointers.walk(record):
-        for pointer, _, value in pointers.fields(part, at):
+        for pointer, _, value in pointers.iter_fields(part, at):
             if isinstance(value, str):
                 yield pointer, value
             elif isinstance(value, tuple) and value and isinstance(value[0], str):

@@ -3,7 +3,7 @@
 import itertools
 from decimal import Decimal
 
-from registry.quantities.plurals import counted
+from registry.quantities.plurals import format_count
 
 from ..record import labels
 from ..record.contracts import HTTP, Contract
@@ -41,7 +41,7 @@ def delays_count(place: Place[Retry]) -> Said:
     if retry.strategy == "explicit" and retry.max_retries is not None and len(retry.delays_ms) != retry.max_retries:
         yield (
             "delays_ms",
-            f"{counted(len(retry.delays_ms), 'delay', 'delays')} for {counted(retry.max_retries, 'retry', 'retries')}.",
+            f"{format_count(len(retry.delays_ms), 'delay', 'delays')} for {format_count(retry.max_retries, 'retry', 'retries')}.",
             f"List {retry.max_retries}, or set max retries to {len(retry.delays_ms)}.",
         )
 
@@ -111,7 +111,7 @@ def base_delay(place: Place[Retry]) -> Said:
     if retry.strategy in ("exponential", "fixed") and retry.max_retries and retry.base_delay_ms is None:
         yield (
             "base_delay_ms",
-            f"{counted(retry.max_retries, 'retry', 'retries')}, {retry.strategy}, but no base delay.",
+            f"{format_count(retry.max_retries, 'retry', 'retries')}, {retry.strategy}, but no base delay.",
             "State the wait before the first retry, such as 200 ms.",
         )
 
@@ -267,11 +267,11 @@ def forbidden(place: Place[Retry]) -> Said:
     Remove the status from the retry list, or change its action to “retry with back-off”.
     """
     for status in dict.fromkeys(place.part.retry_on_statuses):
-        row = place.contract.error_for(status)
+        row = place.contract.find_error_row(status)
         if row is not None and row.action in FORBID_RETRY:
             yield (
                 "retry_on_statuses",
-                f"{status} is retried, but for {row.status} the error table says “{labels.choice(row.action)}”.",
+                f"{status} is retried, but for {row.status} the error table says “{labels.format_choice(row.action)}”.",
                 f"Remove {status} from the list, or change its action in the error table.",
             )
 
@@ -286,7 +286,7 @@ def credentials(place: Place[Retry]) -> Said:
 
     Remove 401 from the retry list.
     """
-    retry, row = place.part, place.contract.error_for(401)
+    retry, row = place.part, place.contract.find_error_row(401)
     refreshes = row is not None and row.action == "refresh_credentials_and_retry_once"
     if 401 in retry.retry_on_statuses and retry.max_retries and retry.max_retries + refreshes > 1:
         once_more = " and once more with new credentials" if refreshes else "; new credentials are tried once"
@@ -310,7 +310,7 @@ def fail_fast(place: Place[Retry]) -> Said:
     both = [
         status
         for status in dict.fromkeys(place.part.retry_on_statuses)
-        if (row := place.contract.error_for(status)) and row.action == "fail_fast"
+        if (row := place.contract.find_error_row(status)) and row.action == "fail_fast"
     ]
     if both:
         yield (
@@ -358,7 +358,11 @@ def client_error(place: Place[Retry]) -> Said:
     table with the action “retry with back-off”.
     """
     for status in dict.fromkeys(place.part.retry_on_statuses):
-        if 400 <= status < 500 and status not in RETRYABLE_CLIENT_ERRORS and place.contract.error_for(status) is None:
+        if (
+            400 <= status < 500
+            and status not in RETRYABLE_CLIENT_ERRORS
+            and place.contract.find_error_row(status) is None
+        ):
             yield (
                 "retry_on_statuses",
                 f"{status} is a client error. Repeating the request doesn't help.",

@@ -20,7 +20,7 @@ def budget_exceeded(place: Place[Policy]) -> Said:
     total timeout than you do.
     """
     retry, total = place.part.retry, place.part.timeouts.total_ms
-    longest, waits = retry.longest_ms(), retry.waits_ms()
+    longest, waits = retry.compute_longest_ms(), retry.waits_ms()
     if not retry.max_retries or longest is None or waits is None or total is None or longest <= total:
         return
     yield (

@@ -3,7 +3,7 @@
 import re
 
 from ..record import DesignRecord
-from ..record.base import in_words, seconds
+from ..record.base import format_duration, to_seconds
 from ..record.consistency import Consistency
 from ..record.deduplication import Deduplication
 from ..record.findings import Severity
@@ -77,10 +77,10 @@ def dead_letter_retention(place: Place[Topic]) -> Said:
     target = topic_named(place.record, place.part.dead_letter)
     if target is None or target is place.part or target.retention is None or place.part.retention is None:
         return
-    if seconds(target.retention) <= seconds(place.part.retention):
+    if to_seconds(target.retention) <= to_seconds(place.part.retention):
         yield (
             "dead_letter",
-            f"{target.name} keeps {in_words(target.retention)}, this topic {in_words(place.part.retention)}.",
+            f"{target.name} keeps {format_duration(target.retention)}, this topic {format_duration(place.part.retention)}.",
             "Keep dead letters longer than messages.",
         )
 
@@ -111,7 +111,7 @@ def replication_below_rpo(place: Place[Topic]) -> Said:
     if rpo is not None and factor == 1:
         yield (
             "replication_factor",
-            f"There is only one replica, but the RPO is {in_words(rpo)}.",
+            f"There is only one replica, but the RPO is {format_duration(rpo)}.",
             "Use 3 replicas, or a longer RPO.",
         )
 
@@ -126,7 +126,12 @@ def replication_unstated(place: Place[Topic]) -> Said:
     State the replication factor.
     """
     rpo = place.record.sla.rpo
-    if rpo is not None and seconds(rpo) == 0 and place.part.kind == "topic" and place.part.replication_factor is None:
+    if (
+        rpo is not None
+        and to_seconds(rpo) == 0
+        and place.part.kind == "topic"
+        and place.part.replication_factor is None
+    ):
         yield "replication_factor", "The RPO is 0, but the replication factor is not stated.", "State it: 3."
 
 
@@ -140,10 +145,10 @@ def retention_below_rto(place: Place[Topic]) -> Said:
     Keep messages for longer than the RTO, ideally long enough for a weekend.
     """
     rto, retention = place.record.sla.rto, place.part.retention
-    if rto is not None and retention is not None and seconds(retention) < seconds(rto):
+    if rto is not None and retention is not None and to_seconds(retention) < to_seconds(rto):
         yield (
             "retention",
-            f"Messages are kept for {in_words(retention)}, but the integration may be down for {in_words(rto)}.",
+            f"Messages are kept for {format_duration(retention)}, but the integration may be down for {format_duration(rto)}.",
             "Keep them for longer than the RTO.",
         )
 
@@ -327,15 +332,15 @@ def deduplication_window_short(place: Place[Deduplication]) -> Said:
     Keep ids at least as long as the longest retention, including that of dead letters.
     """
     window = place.part.window
-    kept = [(seconds(topic.retention), topic) for topic in place.record.topics if topic.retention is not None]
+    kept = [(to_seconds(topic.retention), topic) for topic in place.record.topics if topic.retention is not None]
     if window is None or not kept:
         return
     longest, topic = max(kept, key=lambda each: each[0])
-    if seconds(window) < longest:
-        kept_for = in_words(topic.retention or "PT0S")
+    if to_seconds(window) < longest:
+        kept_for = format_duration(topic.retention or "PT0S")
         yield (
             "window",
-            f"Ids are kept for {in_words(window)}, but {topic.name or 'a topic'} for {kept_for}.",
+            f"Ids are kept for {format_duration(window)}, but {topic.name or 'a topic'} for {kept_for}.",
             f"Use {topic.retention} or more.",
         )
 
@@ -354,11 +359,11 @@ def deduplication_below_retries(place: Place[Deduplication]) -> Said:
         return
     for contract in place.record.contracts:
         policy = contract.policy
-        ends = [each for each in (policy.retry.longest_ms(), policy.timeouts.total_ms) if each is not None]
-        if ends and policy.retry.max_retries and seconds(window) * 1_000 < min(ends):
+        ends = [each for each in (policy.retry.compute_longest_ms(), policy.timeouts.total_ms) if each is not None]
+        if ends and policy.retry.max_retries and to_seconds(window) * 1_000 < min(ends):
             yield (
                 "window",
-                f"Ids are kept for {in_words(window)}, but {contract.name or 'a call'} is retried for up to "
+                f"Ids are kept for {format_duration(window)}, but {contract.name or 'a call'} is retried for up to "
                 f"{min(ends):,} ms.",
                 f"Use {-(-min(ends) // 1_000):,} s or more.",
             )

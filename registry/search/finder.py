@@ -328,8 +328,8 @@ def _steps(pointer: str) -> Iterator[str]:
     """Yield the labels of the parts that contain a piece, such as Contracts and payments-api. Its own list and title
     are shown separately.
     """
-    for step in pointers.steps(pointer)[:-2]:
-        yield step[1:-1].removeprefix("\\") if step.startswith("[") else labels.field(step)
+    for step in pointers.split(pointer)[:-2]:
+        yield step[1:-1].removeprefix("\\") if step.startswith("[") else labels.format_field(step)
 
 
 def _readings(question: Question) -> Words:

@@ -152,9 +152,9 @@ def pieces(name: str, slug: str, record: DesignRecord) -> Iterator[Piece]:
     """Yield the integration itself, then the pieces of its record in the order of the document."""
     itself = Piece("integration", "", name)
     below: list[Piece] = []
-    for pointer, section, value in pointers.fields(record):
+    for pointer, section, value in pointers.iter_fields(record):
         anchor = PLACES.get(section, section)
-        home = itself if section in OF_INTEGRATION else Piece("section", pointer, labels.field(section), anchor)
+        home = itself if section in OF_INTEGRATION else Piece("section", pointer, labels.format_field(section), anchor)
         below += [home] if home is not itself else []
         below += _read(value, section, pointer, anchor, home)
     itself.lines.append(Line("Address", "", slug))
@@ -176,7 +176,7 @@ def _read(value: Any, name: str, pointer: str, anchor: str, home: Piece) -> list
     if not isinstance(value, tuple) or not value or not isinstance(value[0], Part):
         return []
     found: list[Piece] = []
-    for place, (step, each) in enumerate(zip(pointers.item_steps(value), value, strict=True), start=1):
+    for place, (step, each) in enumerate(zip(pointers.list_item_steps(value), value, strict=True), start=1):
         at, where = pointer + step, _anchor_of_item(name, place, anchor)
         kind = KINDS.get(type(each))
         piece = Piece(kind, at, _title(each), where) if kind else home
@@ -190,7 +190,7 @@ def _read_part(part: Part, pointer: str, anchor: str, home: Piece) -> list[Piece
         # Policies contain only numbers and choices, which are not searched for.
         return []
     found: list[Piece] = []
-    for at, name, value in pointers.fields(part, pointer):
+    for at, name, value in pointers.iter_fields(part, pointer):
         where = PLACES.get(name, "{}").format(anchor)
         if isinstance(value, Part) or (isinstance(value, tuple) and value and isinstance(value[0], Part)):
             found += _read(value, name, at, where, home)
@@ -217,13 +217,13 @@ def _line(part: Part, name: str, anchor: str, text: str) -> Line:
     info = type(part).model_fields[name]
     extra = info.json_schema_extra
     language = str(extra.get("language", "")) if isinstance(extra, dict) else ""
-    label = info.title or labels.field(name)
+    label = info.title or labels.format_field(name)
     if language == "json":
         return Line(label, anchor, json_words(text, is_schema=name.endswith("schema")))
     if language:
         return Line(label, anchor, " ".join(text.split())[:MAX_CODE_LENGTH])
     if name in _choices(type(part)):
-        return Line(label, anchor, labels.choice(text), also=text)
+        return Line(label, anchor, labels.format_choice(text), also=text)
     return Line(label, anchor, text[:MAX_LINE_LENGTH])
 
 

@@ -4,7 +4,7 @@ import re
 
 from registry.errors import Invalid
 from registry.record.base import is_slug
-from registry.record.characters import told
+from registry.record.characters import describe_hidden
 from registry.record.findings import Problem
 
 MAX_LINE_LENGTH = 200
@@ -28,7 +28,7 @@ class Reading:
         text = self.prose(path, value, max_length=max_length, required=required)
         if "\n" in text or "\t" in text:
             self.refuse(path, "must be one line", "Write it without line breaks.")
-        elif said := told(text):
+        elif said := describe_hidden(text):
             self.refuse(path, f"holds {said}", "Delete it, or type the text again.")
         return text
 

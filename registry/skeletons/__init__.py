@@ -56,7 +56,7 @@ def completed(document: dict[str, Any], slug: str, questions: Iterable[str] = ()
 def _remove_defaults(document: dict[str, Any], record: DesignRecord, stated: DesignRecord, pointer: str) -> None:
     """Set a value of `document`, which is the data of `record`, back to the stated one."""
     try:
-        *steps, last = pointers.location(record, pointer)
+        *steps, last = pointers.to_location(record, pointer)
         parent = functools.reduce(operator.getitem, steps, cast("Any", document))
         parent[last] = documents.dump(pointers.resolve(stated, pointer))
     except (KeyError, TypeError, ValueError):

@@ -6,7 +6,7 @@ Objects with repeated names are refused.
 from typing import Any, Literal
 
 from .json_text import MAX_DIGITS, read_json
-from .texts import decoded
+from .texts import decode
 from .yaml_text import Bounds, Lines, read_yaml
 
 __all__ = ["MAX_LONG_DIGITS", "Lines", "parse_long_yaml", "parse_untrusted"]
@@ -28,8 +28,8 @@ def parse_untrusted(
 ) -> Any:
     """Parse `text` into plain data. Raises InvalidRecord with one problem that contains the line and column."""
     if format == "json":
-        return read_json(decoded(text, max_bytes), max_depth, max_digits)
-    return read_yaml(decoded(text, min(max_bytes, YAML.characters)), max_depth, YAML)
+        return read_json(decode(text, max_bytes), max_depth, max_digits)
+    return read_yaml(decode(text, min(max_bytes, YAML.characters)), max_depth, YAML)
 
 
 def parse_long_yaml(
@@ -50,4 +50,4 @@ def parse_long_yaml(
         characters, values = min(characters, 5_000 + 10 * size), min(values, 200 + size // 2)
     if size > LONG_YAML.characters // 2 and max_bytes > LONG_YAML.characters:
         characters, values = 2 * size, size // 5
-    return read_yaml(decoded(text, max_bytes), max_depth, Bounds(characters, values, MAX_LONG_DIGITS), lines)
+    return read_yaml(decode(text, max_bytes), max_depth, Bounds(characters, values, MAX_LONG_DIGITS), lines)

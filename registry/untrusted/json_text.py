@@ -5,7 +5,7 @@ import re
 from itertools import accumulate
 from typing import Any, NoReturn
 
-from .texts import refuse, refuse_at, short
+from .texts import quote_short, refuse, refuse_at
 
 __all__ = ["MAX_DIGITS", "has_too_many_brackets", "read_json"]
 
@@ -41,33 +41,33 @@ class _RepeatedName(Exception):
 def read_json(text: str, max_depth: int, max_digits: int) -> Any:
     _check_tokens(text, max_depth, max_digits)
     try:
-        return json.loads(text, object_pairs_hook=_object)
+        return json.loads(text, object_pairs_hook=_build_object)
     except _RepeatedName:
         _refuse_repeated(text)
     except json.JSONDecodeError as error:
-        if (comma := _trailing_comma(text, error.pos)) is not None:
+        if (comma := _find_trailing_comma(text, error.pos)) is not None:
             refuse("a comma before the closing bracket", "Remove the comma.", text, comma)
         fix = _FIXES.get(error.msg, "Fix the JSON there.")
         refuse_at(error.msg[:1].lower() + error.msg[1:], fix, error.lineno, error.colno)
 
 
 def has_too_many_brackets(text: str) -> bool:
-    return text.count("[") + text.count("{") > _max_brackets(text)
+    return text.count("[") + text.count("{") > _get_max_brackets(text)
 
 
-def _max_brackets(text: str) -> int:
+def _get_max_brackets(text: str) -> int:
     return max(MAX_BRACKETS, len(text) // 12)
 
 
 def _check_tokens(text: str, max_depth: int, max_digits: int) -> None:
     """Refuse what the JSON parser would accept or fail on: deep nesting, huge numbers, NaN and lone surrogates."""
     if has_too_many_brackets(text):
-        refuse(f"contains more than {_max_brackets(text):,} lists and objects", "Split it.", text, 0)
+        refuse(f"contains more than {_get_max_brackets(text):,} lists and objects", "Split it.", text, 0)
     depth = 0
     for token in _TOKENS.finditer(text):
         match token.lastgroup:
             case "brackets":
-                depth = _depth_after(text, token, depth, max_depth)
+                depth = _track_depth(text, token, depth, max_depth)
             case "number" if not (token[0].isdecimal() and len(token[0]) <= max_digits):
                 refuse("a number is too large or too exact to be kept", "Put it in quotes.", text, token.start())
             case "constant":
@@ -76,12 +76,12 @@ def _check_tokens(text: str, max_depth: int, max_digits: int) -> None:
                 _check_escapes(text, token)
 
 
-def _depth_after(text: str, token: re.Match[str], depth: int, max_depth: int) -> int:
+def _track_depth(text: str, token: re.Match[str], depth: int, max_depth: int) -> int:
     """Return the depth after a sequence of brackets. It is processed as a whole, because there may be very many."""
-    depths = list(accumulate([_STEPS[each] for each in token[0] if each in _STEPS], initial=depth))
+    depths = list(accumulate([_STEPS[character] for character in token[0] if character in _STEPS], initial=depth))
     if max(depths) > max_depth:
-        brackets = [at for at, each in enumerate(token[0], token.start()) if each in _STEPS]
-        too_deep = next(at for at, each in zip(brackets, depths[1:], strict=True) if each > max_depth)
+        brackets = [position for position, character in enumerate(token[0], token.start()) if character in _STEPS]
+        too_deep = next(position for position, level in zip(brackets, depths[1:], strict=True) if level > max_depth)
         refuse(f"is nested more than {max_depth} levels deep", "Flatten it.", text, too_deep)
     return depths[-1]
 
@@ -89,13 +89,13 @@ def _depth_after(text: str, token: re.Match[str], depth: int, max_depth: int) ->
 def _check_escapes(text: str, token: re.Match[str]) -> None:
     if "\\u" not in token[0]:
         return
-    for found in _LONE_ESCAPES.finditer(token[0]):
-        if len(found[0]) == 6:
-            position = token.start() + found.start()
-            refuse(f"{found[0]} is not a character that can be shown", "Remove it.", text, position)
+    for escape in _LONE_ESCAPES.finditer(token[0]):
+        if len(escape[0]) == 6:
+            position = token.start() + escape.start()
+            refuse(f"{escape[0]} is not a character that can be shown", "Remove it.", text, position)
 
 
-def _trailing_comma(text: str, position: int) -> int | None:
+def _find_trailing_comma(text: str, position: int) -> int | None:
     """Return the position of a comma before a closing bracket. Python reports one or the other, by version."""
     before = text[:position].rstrip()
     if text[position : position + 1] in ("}", "]") and before.endswith(","):
@@ -103,11 +103,11 @@ def _trailing_comma(text: str, position: int) -> int | None:
     return position if _COMMA_AND_END.match(text, position) else None
 
 
-def _object(pairs: list[tuple[str, Any]]) -> dict[str, Any]:
-    found = dict(pairs)
-    if len(found) < len(pairs):
+def _build_object(pairs: list[tuple[str, Any]]) -> dict[str, Any]:
+    members = dict(pairs)
+    if len(members) < len(pairs):
         raise _RepeatedName
-    return found
+    return members
 
 
 def _refuse_repeated(text: str) -> NoReturn:
@@ -121,6 +121,6 @@ def _refuse_repeated(text: str) -> NoReturn:
         elif token[2]:
             name = json.loads(token[1])
             if name in names[-1]:
-                refuse(f"{short(name)} occurs twice", "Keep one of the two.", text, token.start())
+                refuse(f"{quote_short(name)} occurs twice", "Keep one of the two.", text, token.start())
             names[-1].add(name)
     raise AssertionError("a repeated name was reported and not found")

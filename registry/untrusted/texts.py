@@ -5,25 +5,25 @@ from typing import NoReturn
 
 from ..record.findings import InvalidRecord, Problem
 
-__all__ = ["decoded", "hidden", "refuse", "refuse_at", "short"]
+__all__ = ["decode", "describe_unprintable", "quote_short", "refuse", "refuse_at"]
 
 HIDDEN = re.compile("[\x00\ud800-\udfff]")
 
 
-def decoded(text: str | bytes, limit: int) -> str:
+def decode(text: str | bytes, limit: int) -> str:
     # Each character has at least one byte, so text with more characters than the limit does not have to be encoded.
     size = len(text) if isinstance(text, bytes) or len(text) > limit else len(text.encode("utf-8", "surrogatepass"))
     if size > limit:
         message = f"is {size:,} bytes long; the limit is {limit:,}"
         raise InvalidRecord([Problem("", message, "Move large examples out of it.")])
-    readable = _from_utf8(text) if isinstance(text, bytes) else text
-    found = HIDDEN.search(readable)
-    if found:
-        refuse(hidden(found[0]), "Remove it.", readable, found.start())
-    return readable
+    decoded_text = _decode_utf8(text) if isinstance(text, bytes) else text
+    match = HIDDEN.search(decoded_text)
+    if match:
+        refuse(describe_unprintable(match[0]), "Remove it.", decoded_text, match.start())
+    return decoded_text
 
 
-def _from_utf8(text: bytes) -> str:
+def _decode_utf8(text: bytes) -> str:
     try:
         return text.decode("utf-8-sig")
     except UnicodeDecodeError as error:
@@ -31,7 +31,7 @@ def _from_utf8(text: bytes) -> str:
         refuse("is not UTF-8 text", "Save the file as UTF-8.", before, len(before))
 
 
-def hidden(character: str) -> str:
+def describe_unprintable(character: str) -> str:
     return f"contains a character that cannot be displayed (U+{ord(character):04X})"
 
 
@@ -44,5 +44,5 @@ def refuse_at(message: str, fix: str, line: int, column: int) -> NoReturn:
     raise InvalidRecord([Problem("", f"line {line}, column {column}: {message}", fix, line=line)]) from None
 
 
-def short(name: str) -> str:
+def quote_short(name: str) -> str:
     return f"“{name[:40]}…”" if len(name) > 40 else f"“{name}”"

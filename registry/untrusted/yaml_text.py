@@ -8,7 +8,7 @@ from typing import Any, NoReturn
 import yaml
 
 from ..record.findings import InvalidRecord
-from .texts import HIDDEN, hidden, refuse, refuse_at, short
+from .texts import HIDDEN, describe_unprintable, quote_short, refuse, refuse_at
 
 __all__ = ["Bounds", "Lines", "read_yaml"]
 
@@ -36,10 +36,12 @@ class Lines:
 
 def read_yaml(text: str, max_depth: int, bounds: Bounds, lines: Lines | None = None) -> Any:
     """Parse `text` into plain data. Raises InvalidRecord with line and column."""
-    if found := _UNPRINTABLE.search(text.removeprefix("\ufeff")):
-        refuse(hidden(found[0]), "Remove it.", text, text.index(found[0], 1 if text[:1] == "\ufeff" else 0))
+    if match := _UNPRINTABLE.search(text.removeprefix("\ufeff")):
+        refuse(
+            describe_unprintable(match[0]), "Remove it.", text, text.index(match[0], 1 if text[:1] == "\ufeff" else 0)
+        )
     try:
-        return _Building(max_depth, bounds, lines or Lines()).whole(text)
+        return _DataBuilder(max_depth, bounds, lines or Lines()).whole(text)
     except yaml.MarkedYAMLError as error:
         _refuse_syntax(error, text)
     except InvalidRecord:
@@ -49,18 +51,18 @@ def read_yaml(text: str, max_depth: int, bounds: Bounds, lines: Lines | None = N
         refuse_at("contains an invalid escape or number", "Remove it.", 1, 1)
 
 
-class _Open:
+class _OpenCollection:
     """A list or mapping that is being parsed. In a mapping, `name` is the key of the next value, and `merging` the
     event of a `<<` key.
     """
 
     __slots__ = ("anchor", "begun", "is_mapping", "merging", "name", "path", "values")
 
-    def __init__(self, values: Any, anchor: str | None, begun: tuple[int, int]) -> None:
+    def __init__(self, values: Any, anchor: str | None, start_counts: tuple[int, int]) -> None:
         self.values = values
         self.is_mapping = isinstance(values, dict)
         self.anchor = anchor
-        self.begun = begun
+        self.begun = start_counts
         self.name: str | None = None
         self.merging: Any = None
         self.path: tuple[str | int, ...] | None = None
@@ -68,7 +70,7 @@ class _Open:
 
 
 @dataclass(frozen=True, slots=True)
-class _Anchored:
+class _AnchorTarget:
     """A value with an anchor, and the size that each alias adds."""
 
     value: Any
@@ -76,37 +78,37 @@ class _Anchored:
     characters: int
 
 
-class _Building:
+class _DataBuilder:
     """Builds plain data from the parser's events without recursion. Refuses tags, and keeps dates as text."""
 
     def __init__(self, max_depth: int, bounds: Bounds, lines: Lines) -> None:
         self.lines = lines
         self.max_depth = max_depth
         self.bounds = bounds
-        self.top: _Open | None = None
-        self.open: list[_Open] = []
+        self.top: _OpenCollection | None = None
+        self.open: list[_OpenCollection] = []
         self.roots: list[Any] = []
-        self.anchored: dict[str, _Anchored | None] = {}
-        self.most_values = bounds.values
+        self.anchors: dict[str, _AnchorTarget | None] = {}
+        self.max_values = bounds.values
         self.values = 0
         self.characters = 0
 
     def whole(self, text: str) -> Any:
         loader = LOADER(text)
-        take = {
+        handlers = {
             yaml.SequenceStartEvent: self.start,
             yaml.MappingStartEvent: self.start,
-            yaml.SequenceEndEvent: self.end,
-            yaml.MappingEndEvent: self.end,
-            yaml.AliasEvent: self.alias,
+            yaml.SequenceEndEvent: self.end_collection,
+            yaml.MappingEndEvent: self.end_collection,
+            yaml.AliasEvent: self.expand_alias,
             yaml.DocumentStartEvent: self.document,
         }
-        following, scalar, last = loader.get_event, yaml.ScalarEvent, yaml.StreamEndEvent
+        next_event, scalar_type, end_type = loader.get_event, yaml.ScalarEvent, yaml.StreamEndEvent
         try:
-            while (kind := (event := following()).__class__) is not last:
-                if kind is scalar:
-                    self.scalar(event)
-                elif handle := take.get(kind):
+            while (kind := (event := next_event()).__class__) is not end_type:
+                if kind is scalar_type:
+                    self.add_scalar(event)
+                elif handle := handlers.get(kind):
                     handle(event)
         finally:
             loader.dispose()
@@ -125,24 +127,24 @@ class _Building:
             message = f"contains more than {self.bounds.characters:,} characters once its aliases (*) are written out"
             _refuse(event, message, "Repeat less.")
 
-    def scalar(self, event: Any) -> None:
+    def add_scalar(self, event: Any) -> None:
         # This is by far the most frequent event, so its cost determines how long refusing a text takes.
         text: str = event.value
         self.values += 1
         self.characters += len(text)
-        if self.values > self.most_values:
+        if self.values > self.max_values:
             self.count(event, 0, 0)
         if event.tag is not None:
             _refuse_tag(event)
-        if event.style == '"' and (found := HIDDEN.search(text)):
-            _refuse(event, hidden(found[0]), "Remove it.")
+        if event.style == '"' and (match := HIDDEN.search(text)):
+            _refuse(event, describe_unprintable(match[0]), "Remove it.")
         top = self.top
         value: Any = text
         if top is not None and top.name is None and top.is_mapping:
-            self.called(text, event)
+            self.set_key(text, event)
         else:
             if text[:1] in _SPECIAL and event.implicit[0]:
-                value = _plain(text, event, self.bounds.digits)
+                value = _convert_plain_scalar(text, event, self.bounds.digits)
             if top is None:
                 self.roots.append(value)
             elif top.is_mapping:
@@ -151,13 +153,13 @@ class _Building:
             else:
                 self.put(value, event)
         if event.anchor is not None:
-            self.anchored[event.anchor] = _Anchored(value, 1, len(text))
+            self.anchors[event.anchor] = _AnchorTarget(value, 1, len(text))
 
-    def called(self, name: str, event: Any) -> None:
+    def set_key(self, name: str, event: Any) -> None:
         """Set the key of the next value in a mapping."""
         top = self.open[-1]
         if name in top.values:
-            _refuse(event, f"{short(name)} occurs twice", "Keep one of the two.")
+            _refuse(event, f"{quote_short(name)} occurs twice", "Keep one of the two.")
         if name == "<<" and event.__class__ is yaml.ScalarEvent and event.implicit[0]:
             top.merging = event
         top.name = name
@@ -190,76 +192,76 @@ class _Building:
         if len(self.open) >= self.max_depth:
             _refuse(event, f"is nested more than {self.max_depth} levels deep", "Flatten it.")
         values: Any = {} if event.__class__ is yaml.MappingStartEvent else []
-        path = self.next_path() if len(self.open) < self.lines.depth else None
+        path = self.get_next_path() if len(self.open) < self.lines.depth else None
         self.put(values, event)
         if event.anchor is not None:
-            self.anchored[event.anchor] = None
-        self.top = _Open(values, event.anchor, (self.values - 1, self.characters))
+            self.anchors[event.anchor] = None
+        self.top = _OpenCollection(values, event.anchor, (self.values - 1, self.characters))
         self.top.path = path
         self.open.append(self.top)
 
-    def next_path(self) -> tuple[str | int, ...]:
+    def get_next_path(self) -> tuple[str | int, ...]:
         top = self.top
         if top is None or top.path is None:
             return ()
         return (*top.path, len(top.values) if top.name is None else top.name)
 
-    def end(self, event: Any) -> None:
-        ended = self.open.pop()
+    def end_collection(self, event: Any) -> None:
+        collection = self.open.pop()
         self.top = self.open[-1] if self.open else None
-        if ended.merging is not None:
-            _merge(ended.values, ended.merging)
-        if ended.anchor is not None:
-            values, characters = ended.begun
-            grown = _Anchored(ended.values, self.values - values, self.characters - characters)
-            self.anchored[ended.anchor] = grown
+        if collection.merging is not None:
+            _merge(collection.values, collection.merging)
+        if collection.anchor is not None:
+            values, characters = collection.begun
+            target = _AnchorTarget(collection.values, self.values - values, self.characters - characters)
+            self.anchors[collection.anchor] = target
 
-    def alias(self, event: Any) -> None:
+    def expand_alias(self, event: Any) -> None:
         """Repeat the value of an anchor. Its size is checked before it is copied."""
-        if event.anchor not in self.anchored:
+        if event.anchor not in self.anchors:
             _refuse(
                 event,
                 f"*{event.anchor[:40]} refers to an anchor (&) that is not defined before it",
                 "Write the value out.",
             )
-        found = self.anchored[event.anchor]
-        if found is None:
+        target = self.anchors[event.anchor]
+        if target is None:
             _refuse(event, f"*{event.anchor[:40]} is used inside its own value", "Write the value out.")
-        self.count(event, found.values, found.characters)
+        self.count(event, target.values, target.characters)
         top = self.top
         if top is not None and top.name is None and top.is_mapping:
-            if not isinstance(found.value, str):
+            if not isinstance(target.value, str):
                 _refuse(event, "a name must be plain text", "Write the name out.")
-            self.called(found.value, event)
+            self.set_key(target.value, event)
             return
-        if _height(found.value) + len(self.open) > self.max_depth:
+        if _measure_depth(target.value) + len(self.open) > self.max_depth:
             _refuse(event, f"is nested more than {self.max_depth} levels deep", "Flatten it.")
-        self.put(_copied(found.value), event)
+        self.put(_deep_copy(target.value), event)
 
 
-def _copied(value: Any) -> Any:
+def _deep_copy(value: Any) -> Any:
     if isinstance(value, dict):
-        return {name: _copied(each) for name, each in value.items()}
-    return [_copied(each) for each in value] if isinstance(value, list) else value
+        return {name: _deep_copy(child) for name, child in value.items()}
+    return [_deep_copy(child) for child in value] if isinstance(value, list) else value
 
 
-def _height(value: Any) -> int:
+def _measure_depth(value: Any) -> int:
     """Return the depth of a value."""
-    inside = value.values() if isinstance(value, dict) else value if isinstance(value, list) else None
-    return 0 if inside is None else 1 + max(map(_height, inside), default=0)
+    children = value.values() if isinstance(value, dict) else value if isinstance(value, list) else None
+    return 0 if children is None else 1 + max(map(_measure_depth, children), default=0)
 
 
 def _merge(values: dict[str, Any], event: Any) -> None:
     """Merge the mappings that `<<` refers to. The mapping's own fields take precedence, then earlier mappings."""
-    given = values.pop("<<")
-    sources = given if isinstance(given, list) else [given]
-    if not all(isinstance(each, dict) for each in sources):
+    merge_value = values.pop("<<")
+    sources = merge_value if isinstance(merge_value, list) else [merge_value]
+    if not all(isinstance(source, dict) for source in sources):
         _refuse(event, "<< takes a mapping, or a list of them", "Write an alias (*) of a mapping after it.")
-    own = dict(values)
+    own_values = dict(values)
     values.clear()
-    for each in reversed(sources):
-        values.update(each)
-    values.update(own)
+    for source in reversed(sources):
+        values.update(source)
+    values.update(own_values)
 
 
 _SPECIAL = "~nNtTfF.+-0123456789"
@@ -272,9 +274,9 @@ _FLOAT = re.compile(r"[-+]?(?:(?:0|[1-9]\d*)(?:\.\d*)?|\.\d+)(?:[eE][-+]?\d{1,3}
 _NOT_NUMBERS = re.compile(r"[-+]?\.(?:inf|Inf|INF)|\.(?:nan|NaN|NAN)")
 
 
-def _plain(text: str, event: Any, most_digits: int) -> Any:
+def _convert_plain_scalar(text: str, event: Any, max_digits: int) -> Any:
     """Convert a plain scalar as in YAML 1.2: `no` and `2024-01-01` are text, but `true`, `3` and `1.5` are not."""
-    if len(text) <= most_digits and text.isascii() and text.isdecimal() and (text[0] != "0" or text == "0"):
+    if len(text) <= max_digits and text.isascii() and text.isdecimal() and (text[0] != "0" or text == "0"):
         return int(text)
     if text in _NULL:
         return None
@@ -282,12 +284,12 @@ def _plain(text: str, event: Any, most_digits: int) -> Any:
         return _BOOLEANS[text]
     if _NOT_NUMBERS.fullmatch(text):
         _refuse(event, f"{text} is not a number that can be kept", "Write a number, or quote it.")
-    whole = _INTEGER.fullmatch(text)
-    if not whole and not _FLOAT.fullmatch(text):
+    is_integer = _INTEGER.fullmatch(text)
+    if not is_integer and not _FLOAT.fullmatch(text):
         return text
-    if len(text) > (most_digits if whole else 40) or math.isinf(float(text)):
+    if len(text) > (max_digits if is_integer else 40) or math.isinf(float(text)):
         _refuse(event, "a number is too large or too exact to be kept", "Put it in quotes.")
-    return int(text) if whole else float(text)
+    return int(text) if is_integer else float(text)
 
 
 def _refuse(event: Any, message: str, fix: str) -> NoReturn:
@@ -296,28 +298,28 @@ def _refuse(event: Any, message: str, fix: str) -> NoReturn:
 
 
 def _refuse_tag(event: Any) -> NoReturn:
-    _refuse(event, f"the tag {short(event.tag)} is not allowed", "Remove it; put text in quotes.")
+    _refuse(event, f"the tag {quote_short(event.tag)} is not allowed", "Remove it; put text in quotes.")
 
 
 def _refuse_syntax(error: yaml.MarkedYAMLError, text: str) -> NoReturn:
     """Report a syntax error, with its actual cause if the line shows it."""
     mark = error.problem_mark or error.context_mark
-    at, column = (mark.line, mark.column) if mark else (0, 0)
-    lines = text.split("\n", at + 1)
-    for number in (at, at - 1):
+    line_index, column = (mark.line, mark.column) if mark else (0, 0)
+    lines = text.split("\n", line_index + 1)
+    for number in (line_index, line_index - 1):
         line = lines[number] if 0 <= number < len(lines) else ""
-        written = line.lstrip()
+        stripped_line = line.lstrip()
         for pattern, message, fix in _CAUSES:
             if pattern.match(line):
-                refuse_at(message, fix, number + 1, len(line) - len(written) + 1)
-    found = lines[at][column : column + 1] if at < len(lines) else ""
-    if found and found in "`@%":
-        refuse_at(f"{found} cannot begin a value", "Put the value in quotes.", at + 1, column + 1)
-    said = re.sub("^(?:did|could) not find expected", "expected", error.problem or "cannot be read")
-    for words, message, fix in _SAID:
-        if words in said:
-            refuse_at(message, fix, at + 1, column + 1)
-    refuse_at(said, "Fix the YAML there.", at + 1, column + 1)
+                refuse_at(message, fix, number + 1, len(line) - len(stripped_line) + 1)
+    character = lines[line_index][column : column + 1] if line_index < len(lines) else ""
+    if character and character in "`@%":
+        refuse_at(f"{character} cannot begin a value", "Put the value in quotes.", line_index + 1, column + 1)
+    parser_message = re.sub("^(?:did|could) not find expected", "expected", error.problem or "cannot be read")
+    for fragment, message, fix in _PARSER_MESSAGES:
+        if fragment in parser_message:
+            refuse_at(message, fix, line_index + 1, column + 1)
+    refuse_at(parser_message, "Fix the YAML there.", line_index + 1, column + 1)
 
 
 _CAUSES = (
@@ -330,7 +332,7 @@ _CAUSES = (
     (re.compile(r"\s*(?:```|~~~)"), "``` is not part of YAML", "Remove the lines that begin with ```."),
     (re.compile(r"\s*(?://|/\*)"), "a comment in YAML begins with #", "Write # before it, or remove it."),
 )
-_SAID = (
+_PARSER_MESSAGES = (
     (
         "mapping values are not allowed",
         "a colon is not expected here",

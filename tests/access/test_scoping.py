@@ -9,7 +9,7 @@ from django.db.models import Count
 
 from registry import scoping
 from registry.models import Integration, Membership, Notice, Person, Revision
-from registry.record.findings import Finding, Other, Severity
+from registry.record.findings import Finding, RelatedPlace, Severity
 from registry.scoping import findings, tables
 from registry.services.authoring import integrations, labels
 from registry.services.review import threads
@@ -101,7 +101,7 @@ def test_a_bulk_change_neither_changes_nor_names_foreign_integrations(erik, fore
 
 def test_findings_keep_their_place_and_lose_the_details_of_foreign_integrations(erik, foreign):
     own, other = (
-        Finding("chain-retries", Severity.WARNING, "contracts", slug, slug, (Other(slug, "0.1", "draft", ""),))
+        Finding("chain-retries", Severity.WARNING, "contracts", slug, slug, (RelatedPlace(slug, "0.1", "draft", ""),))
         for slug in ("orders-to-payments", "payroll")
     )
     stored = {"message": "payroll", "mend": "payroll", "others": [asdict(other.others[0])]}

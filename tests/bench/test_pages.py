@@ -36,7 +36,7 @@ def test_rows_are_such_as_the_services_write(few: None) -> None:
     whole = Integration.objects.select_related("current", "in_force").get(pk=visits.WHOLE)
     assert whole.current is not None
     assert whole.in_force == whole.current
-    assert whole.current.content_hash == documents.content_hash(whole.current.record)
+    assert whole.current.content_hash == documents.hash_content(whole.current.record)
     assert SearchEntry.objects.filter(integration=whole).count() > 20
     assert Release.objects.filter(integration=whole).count() == 2
     assert Event.objects.filter(chain=whole.slug).count() == 2

@@ -14,7 +14,7 @@ from django.db.models.functions import Coalesce, Concat
 
 from registry.models import DeadLetterSource, Release
 from registry.record import DesignRecord
-from registry.record.base import seconds
+from registry.record.base import to_seconds
 from registry.record.contracts import Contract, ErrorRow
 from registry.record.topics import Topic
 from registry.services.live import board, releases
@@ -109,7 +109,7 @@ class Route:
     def window(self) -> timedelta | None:
         """How long consumers recognize duplicates."""
         stated = self.record.deduplication.window
-        return timedelta(seconds=seconds(stated)) if stated else None
+        return timedelta(seconds=to_seconds(stated)) if stated else None
 
     @cached_property
     def is_ordered(self) -> bool:
@@ -203,7 +203,7 @@ def _row(contract: Contract, status: str | None, code: str | None) -> ErrorRow |
         for row in contract.errors:
             if plain in {_plain(each) for each in _spellings(row)}:
                 return row
-    return contract.error_for(int(status)) if status else None
+    return contract.find_error_row(int(status)) if status else None
 
 
 def _spellings(row: ErrorRow) -> set[str]:

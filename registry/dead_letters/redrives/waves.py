@@ -10,7 +10,7 @@ from registry.dead_letters.redrives import jobs
 from registry.dead_letters.redrives.leases import Lease, hold
 from registry.dead_letters.redrives.plan import grace
 from registry.models import DeadLetter, DeadLetterSource, RedriveItem, RedriveJob
-from registry.quantities.plurals import counted
+from registry.quantities.plurals import format_count
 from registry.services.text import fitted
 
 BATCH = 50
@@ -93,7 +93,7 @@ def go_on(lease: Lease) -> int:
     elif job.wave < len(WAVES) and not (left_of_wave(job) or counts.get(Item.SENDING) or counts.get(Item.UNCERTAIN)):
         _begin_wave(job)
     elif counts.get(Item.UNCERTAIN):
-        uncertain = counted(counts[Item.UNCERTAIN], "message was", "messages were")
+        uncertain = format_count(counts[Item.UNCERTAIN], "message was", "messages were")
         _note(job, f"Needs a decision: it is unknown whether {uncertain} delivered.")
     elif counts.get(Item.WAITING):
         _note(job, "Waiting for older messages with the same keys.")

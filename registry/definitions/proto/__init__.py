@@ -3,7 +3,7 @@
 from dataclasses import dataclass
 from functools import lru_cache
 
-from ..flaws import MAX_FLAWS, Flaw, Flawed
+from ..flaws import MAX_PROBLEMS, ParseError, SyntaxProblem
 from .check import check
 from .parse import parse
 from .tree import Enum, Field, Import, Message, Method, ProtoFile, Service, Value
@@ -15,34 +15,34 @@ __all__ = [
     "Import",
     "Message",
     "Method",
+    "ParseResult",
     "ProtoFile",
-    "Read",
     "Service",
     "Value",
-    "missing",
+    "list_missing_imports",
     "parse",
     "read",
 ]
 
 
 @dataclass(frozen=True, slots=True)
-class Read:
+class ParseResult:
     """The result of parsing a source. After a syntax error, there is no file. Other problems are only listed."""
 
     file: ProtoFile | None
-    flaws: tuple[Flaw, ...] = ()
+    problems: tuple[SyntaxProblem, ...] = ()
 
 
 @lru_cache(maxsize=16)
-def read(text: str) -> Read:
+def read(text: str) -> ParseResult:
     """Parse a source and find its first problems."""
     try:
         file = parse(text)
-    except Flawed as flawed:
-        return Read(None, (flawed.flaw,))
-    return Read(file, tuple(check(file)[:MAX_FLAWS]))
+    except ParseError as error:
+        return ParseResult(None, (error.problem,))
+    return ParseResult(file, tuple(check(file)[:MAX_PROBLEMS]))
 
 
-def missing(file: ProtoFile) -> list[Import]:
+def list_missing_imports(file: ProtoFile) -> list[Import]:
     """Return the imported files whose declarations are unknown, because they are not part of protoc."""
-    return [each for each in file.imports if each.name not in FILES]
+    return [import_ for import_ in file.imports if import_.name not in FILES]

@@ -5,7 +5,7 @@ from collections.abc import Iterator
 from ..effects import Effect
 from .tree import Enum, Field, Message, Method, Options, ProtoFile
 
-_ON_THE_WIRE = (
+_WIRE_COMPATIBLE = (
     {"int32", "uint32", "int64", "uint64", "bool"},
     {"sint32", "sint64"},
     {"string", "bytes"},
@@ -15,12 +15,17 @@ _ON_THE_WIRE = (
 """Groups of types that are compatible with each other on the wire."""
 
 
-def effects(old: ProtoFile, new: ProtoFile) -> list[Effect]:
+def list_effects(old: ProtoFile, new: ProtoFile) -> list[Effect]:
     """Return the relevant differences in the order of the new file."""
-    return [*_file(old, new), *_services(old, new), *_messages(old, new), *_enums(old, new)]
+    return [
+        *_compare_files(old, new),
+        *_compare_services(old, new),
+        *_compare_messages(old, new),
+        *_compare_enums(old, new),
+    ]
 
 
-def _file(old: ProtoFile, new: ProtoFile) -> Iterator[Effect]:
+def _compare_files(old: ProtoFile, new: ProtoFile) -> Iterator[Effect]:
     if old.package != new.package:
         yield Effect(f"the package {old.package or '(none)'} is now {new.package or '(none)'}: every call's path", True)
     if old.syntax != new.syntax:
@@ -34,54 +39,56 @@ def _list_features(options: Options) -> set[tuple[str, str]]:
     return {(option.shown, option.value) for option in options if option.name[0] in ("features", "default", "packed")}
 
 
-def _services(old: ProtoFile, new: ProtoFile) -> Iterator[Effect]:
-    before, after = ({each.name: each for each in side.services} for side in (old, new))
+def _compare_services(old: ProtoFile, new: ProtoFile) -> Iterator[Effect]:
+    before, after = ({service.name: service for service in side.services} for side in (old, new))
     for name in before.keys() - after.keys():
         yield Effect(f"the service {name} is gone", True)
     for name, service in after.items():
         if name not in before:
             yield Effect(f"the service {name} is new")
             continue
-        was, now = ({each.name: each for each in side.methods} for side in (before[name], service))
-        for gone in [each for each in was if each not in now]:
-            yield Effect(f"{name}.{gone} can no longer be called", True)
-        for method in now.values():
-            if method.name in was:
-                yield from _method(f"{name}.{method.name}", was[method.name], method)
+        old_methods, new_methods = (
+            {method.name: method for method in side.methods} for side in (before[name], service)
+        )
+        for removed in [old_name for old_name in old_methods if old_name not in new_methods]:
+            yield Effect(f"{name}.{removed} can no longer be called", True)
+        for method in new_methods.values():
+            if method.name in old_methods:
+                yield from _compare_method(f"{name}.{method.name}", old_methods[method.name], method)
             else:
                 yield Effect(f"{name}.{method.name} can now be called")
 
 
-def _method(name: str, was: Method, now: Method) -> Iterator[Effect]:
-    for side, before, after in (("takes", was.request, now.request), ("returns", was.response, now.response)):
+def _compare_method(name: str, old: Method, new: Method) -> Iterator[Effect]:
+    for side, before, after in (("takes", old.request, new.request), ("returns", old.response, new.response)):
         if before.rpartition(".")[2] != after.rpartition(".")[2]:
             yield Effect(f"{name} {side} {after}, no longer {before}", True)
-    if was.kind != now.kind:
-        yield Effect(f"{name}: {was.kind}, now {now.kind}", True)
+    if old.kind != new.kind:
+        yield Effect(f"{name}: {old.kind}, now {new.kind}", True)
 
 
-def _messages(old: ProtoFile, new: ProtoFile) -> Iterator[Effect]:
-    before, after = ({each.name: each for each in side.walk()} for side in (old, new))
-    for name in [each for each in before if each not in after]:
+def _compare_messages(old: ProtoFile, new: ProtoFile) -> Iterator[Effect]:
+    before, after = ({message.name: message for message in side.walk()} for side in (old, new))
+    for name in [old_name for old_name in before if old_name not in after]:
         yield Effect(f"the message {name} is gone", True)
     for name, message in after.items():
         if name in before:
-            yield from _fields(before[name], message)
+            yield from _compare_fields(before[name], message)
             if before[name].extends != message.extends:
                 yield Effect(f"the extensions in {name} changed", is_compared=False)
         else:
             yield Effect(f"the message {name} is new")
 
 
-def _fields(old: Message, new: Message) -> Iterator[Effect]:
+def _compare_fields(old: Message, new: Message) -> Iterator[Effect]:
     """Match fields by name, and the others by number, to recognize renumbered and renamed fields."""
-    was, now = ({each.name: each for each in side.fields} for side in (old, new))
-    gone = {each.number: each for each in old.fields if each.name not in now}
-    for name, field in now.items():
-        at = f"{new.name}.{name}"
-        if name in was:
-            yield from _field(at, was[name], field)
-        elif (before := gone.pop(field.number, None)) is not None and before.type == field.type:
+    old_fields, new_fields = ({field.name: field for field in side.fields} for side in (old, new))
+    removed = {field.number: field for field in old.fields if field.name not in new_fields}
+    for name, field in new_fields.items():
+        path = f"{new.name}.{name}"
+        if name in old_fields:
+            yield from _compare_field(path, old_fields[name], field)
+        elif (before := removed.pop(field.number, None)) is not None and before.type == field.type:
             yield Effect(
                 f"{new.name}.{before.name} is now called {name}: code and JSON change, the binary format doesn't",
                 True,
@@ -89,56 +96,58 @@ def _fields(old: Message, new: Message) -> Iterator[Effect]:
         else:
             if before is not None:
                 yield Effect(f"{new.name}.{before.name} is gone", True)
-                yield Effect(f"{at} is new, under the number {field.number} that {before.name} had", True)
+                yield Effect(f"{path} is new, under the number {field.number} that {before.name} had", True)
             elif any(field.number in numbers for numbers in old.reserved.ranges):
-                yield Effect(f"{at} is new, under the reserved number {field.number}: old bytes are misread", True)
+                yield Effect(f"{path} is new, under the reserved number {field.number}: old bytes are misread", True)
             else:
-                yield Effect(f"{at} is new", field.label == "required")
-    for field in gone.values():
-        is_kept = any(field.number in each for each in new.reserved.ranges)
+                yield Effect(f"{path} is new", field.label == "required")
+    for field in removed.values():
+        is_reserved = any(field.number in range_ for range_ in new.reserved.ranges)
         note = (
-            f"its number {field.number} is reserved" if is_kept else f"its number {field.number} is free to be reused"
+            f"its number {field.number} is reserved"
+            if is_reserved
+            else f"its number {field.number} is free to be reused"
         )
         yield Effect(f"{new.name}.{field.name} is gone; {note}", True)
 
 
-def _field(at: str, was: Field, now: Field) -> Iterator[Effect]:
-    if was.number != now.number:
-        yield Effect(f"{at} has the number {now.number}, no longer {was.number}: old bytes are misread", True)
-    if was.shown_type != now.shown_type:
-        same = any({was.type, now.type} <= each for each in _ON_THE_WIRE) and was.label == now.label
-        note = "the bytes stay readable, generated code changes" if same else "old bytes are misread"
-        yield Effect(f"{at} is {now.shown_type}, no longer {was.shown_type}: {note}", True)
-    elif was.label != now.label:
+def _compare_field(path: str, old: Field, new: Field) -> Iterator[Effect]:
+    if old.number != new.number:
+        yield Effect(f"{path} has the number {new.number}, no longer {old.number}: old bytes are misread", True)
+    if old.labeled_type != new.labeled_type:
+        is_compatible = any({old.type, new.type} <= group for group in _WIRE_COMPATIBLE) and old.label == new.label
+        note = "the bytes stay readable, generated code changes" if is_compatible else "old bytes are misread"
+        yield Effect(f"{path} is {new.labeled_type}, no longer {old.labeled_type}: {note}", True)
+    elif old.label != new.label:
         yield Effect(
-            f"{at} is {now.label or 'plain'}, no longer {was.label or 'plain'}", "required" in (was.label, now.label)
+            f"{path} is {new.label or 'plain'}, no longer {old.label or 'plain'}", "required" in (old.label, new.label)
         )
-    if was.oneof != now.oneof:
-        where = f"in the oneof {now.oneof}" if now.oneof else f"no longer in the oneof {was.oneof}"
-        yield Effect(f"{at} is {where}", True)
-    if was.json_name != now.json_name:
-        yield Effect(f"{at} is called {now.json_name} in JSON, no longer {was.json_name}", True)
-    if _list_features(was.options) != _list_features(now.options):
-        yield Effect(f"the default or the encoding of {at} changed", is_compared=False)
-    if not was.is_deprecated and now.is_deprecated:
-        yield Effect(f"{at} is deprecated")
+    if old.oneof != new.oneof:
+        where = f"in the oneof {new.oneof}" if new.oneof else f"no longer in the oneof {old.oneof}"
+        yield Effect(f"{path} is {where}", True)
+    if old.json_name != new.json_name:
+        yield Effect(f"{path} is called {new.json_name} in JSON, no longer {old.json_name}", True)
+    if _list_features(old.options) != _list_features(new.options):
+        yield Effect(f"the default or the encoding of {path} changed", is_compared=False)
+    if not old.is_deprecated and new.is_deprecated:
+        yield Effect(f"{path} is deprecated")
 
 
-def _enums(old: ProtoFile, new: ProtoFile) -> Iterator[Effect]:
-    before, after = ({each.name: each for each in side.all_enums()} for side in (old, new))
-    for name in [each for each in before if each not in after]:
+def _compare_enums(old: ProtoFile, new: ProtoFile) -> Iterator[Effect]:
+    before, after = ({enum.name: enum for enum in side.iter_enums()} for side in (old, new))
+    for name in [old_name for old_name in before if old_name not in after]:
         yield Effect(f"the enum {name} is gone", True)
     for name, enum in after.items():
         if name in before:
-            yield from _values(before[name], enum)
+            yield from _compare_values(before[name], enum)
 
 
-def _values(old: Enum, new: Enum) -> Iterator[Effect]:
-    was, now = ({each.name: each.number for each in side.values} for side in (old, new))
-    for name in [each for each in was if each not in now]:
+def _compare_values(old: Enum, new: Enum) -> Iterator[Effect]:
+    old_values, new_values = ({value.name: value.number for value in side.values} for side in (old, new))
+    for name in [old_name for old_name in old_values if old_name not in new_values]:
         yield Effect(f"{new.name} no longer has the value {name}", True)
-    for name, number in now.items():
-        if name not in was:
+    for name, number in new_values.items():
+        if name not in old_values:
             yield Effect(f"{new.name} has a new value {name}")
-        elif was[name] != number:
-            yield Effect(f"{new.name}.{name} is {number}, no longer {was[name]}: old bytes are misread", True)
+        elif old_values[name] != number:
+            yield Effect(f"{new.name}.{name} is {number}, no longer {old_values[name]}: old bytes are misread", True)

@@ -3,7 +3,7 @@
 import re
 from dataclasses import dataclass
 
-from ..flaws import At, Flaw, Flawed, short
+from ..flaws import ParseError, Position, SyntaxProblem, quote_short
 
 _TOKENS = re.compile(
     r"""(?P<space>[ \t\r\f\v]+)|(?P<line>\n)|(?P<comment>//[^\n]*|/\*)
@@ -19,7 +19,7 @@ _ESCAPES = re.compile(
 )
 _BLOCK_LINE = re.compile(r"^[ \t]*\*?[ \t]?", re.MULTILINE)
 MAX_NAME_LENGTH = 128
-MEND = "Fix the .proto source there."
+DEFAULT_FIX = "Fix the .proto source there."
 
 
 @dataclass(slots=True)
@@ -28,17 +28,17 @@ class Token:
 
     kind: str
     text: str
-    at: At
+    at: Position
     comment: str = ""
     trailing: str = ""
 
 
 def scan(text: str) -> list[Token]:
     """Return all tokens of `text`, followed by an end token. Raises Flawed."""
-    return _Scan(text).tokens
+    return _Scanner(text).tokens
 
 
-class _Scan:
+class _Scanner:
     def __init__(self, text: str) -> None:
         self.text = text
         self.tokens: list[Token] = []
@@ -46,47 +46,49 @@ class _Scan:
         self.comment: list[str] = []
         self.gap = 0
         while self.position < len(text):
-            self._step()
-        self._put("end", "the end of the file")
+            self._scan_next()
+        self._add_token("end", "the end of the file")
 
     @property
-    def at(self) -> At:
-        return At(self.line, self.position - self.line_start + 1)
+    def at(self) -> Position:
+        return Position(self.line, self.position - self.line_start + 1)
 
-    def _step(self) -> None:
-        found = _TOKENS.match(self.text, self.position)
-        if found is None:
+    def _scan_next(self) -> None:
+        match = _TOKENS.match(self.text, self.position)
+        if match is None:
             sign = self.text[self.position]
-            what = (
+            message = (
                 "this text has no closing quotation mark"
                 if sign in "\"'"
-                else f"{short(sign)} is not part of a .proto file"
+                else f"{quote_short(sign)} is not part of a .proto file"
             )
-            raise Flawed(Flaw(self.at, what, "Close it with a quotation mark." if sign in "\"'" else MEND))
-        kind, word = found.lastgroup or "", found[0]
+            raise ParseError(
+                SyntaxProblem(self.at, message, "Close it with a quotation mark." if sign in "\"'" else DEFAULT_FIX)
+            )
+        kind, word = match.lastgroup or "", match[0]
         match kind:
             case "space":
-                self.position = found.end()
+                self.position = match.end()
             case "line":
-                self._break()
+                self._start_line()
             case "comment":
                 self._take_comment(word)
             case _:
                 self._check(kind, word)
-                self._put(kind, word)
-                self.position = found.end()
+                self._add_token(kind, word)
+                self.position = match.end()
 
-    def _break(self) -> None:
+    def _start_line(self) -> None:
         self.position += 1
         self.line, self.line_start = self.line + 1, self.position
         self.gap += 1
         if self.gap > 1:
             self.comment = []
 
-    def _put(self, kind: str, word: str) -> None:
+    def _add_token(self, kind: str, word: str) -> None:
         if kind == "sign" and word in "\"'":
-            raise Flawed(
-                Flaw(
+            raise ParseError(
+                SyntaxProblem(
                     self.at,
                     "this text has no closing quotation mark",
                     "Close it with a quotation mark on the same line.",
@@ -96,26 +98,26 @@ class _Scan:
         self.comment, self.gap = [], 0
 
     def _take_comment(self, word: str) -> None:
-        begun = self.at
+        start = self.at
         if word == "/*":
-            said = self._block()
+            comment = self._read_block_comment()
         else:
-            said = word.lstrip("/").strip()
+            comment = word.lstrip("/").strip()
             self.position += len(word)
         self.gap = 0
-        if self.tokens and not self.comment and self.tokens[-1].at.line == begun.line:
-            self.tokens[-1].trailing = self.tokens[-1].trailing or said
+        if self.tokens and not self.comment and self.tokens[-1].at.line == start.line:
+            self.tokens[-1].trailing = self.tokens[-1].trailing or comment
         else:
-            self.comment.append(said)
+            self.comment.append(comment)
 
-    def _block(self) -> str:
+    def _read_block_comment(self) -> str:
         end = self.text.find("*/", self.position + 2)
         if end < 0:
-            raise Flawed(Flaw(self.at, "this comment is not closed", "Close it with */."))
+            raise ParseError(SyntaxProblem(self.at, "this comment is not closed", "Close it with */."))
         inside = self.text[self.position + 2 : end]
         if "/*" in inside:
-            raise Flawed(
-                Flaw(self.at, "a comment begins inside this comment", "Close the first one with */ before it.")
+            raise ParseError(
+                SyntaxProblem(self.at, "a comment begins inside this comment", "Close the first one with */ before it.")
             )
         self.position = end + 2
         if breaks := inside.count("\n"):
@@ -127,18 +129,24 @@ class _Scan:
         """Refuse invalid tokens, such as incomplete numbers and unknown escapes."""
         after = self.text[self.position + len(word) : self.position + len(word) + 1]
         if kind in ("integer", "float") and (after.isascii() and (after.isalnum() or after == "_" or after == ".")):
-            raise Flawed(Flaw(self.at, f"{short(word + after)} is not a number", "Put a space behind the number."))
+            raise ParseError(
+                SyntaxProblem(self.at, f"{quote_short(word + after)} is not a number", "Put a space behind the number.")
+            )
         if kind == "name" and len(word) > MAX_NAME_LENGTH:
-            raise Flawed(
-                Flaw(self.at, f"{short(word)} is longer than {MAX_NAME_LENGTH} characters", "Shorten the name.")
+            raise ParseError(
+                SyntaxProblem(
+                    self.at, f"{quote_short(word)} is longer than {MAX_NAME_LENGTH} characters", "Shorten the name."
+                )
             )
         if kind == "integer" and re.fullmatch(r"0[0-9]+", word) and not re.fullmatch(r"0[0-7]+", word):
-            raise Flawed(Flaw(self.at, f"{short(word)} is not a number", "Remove the leading zero."))
+            raise ParseError(SyntaxProblem(self.at, f"{quote_short(word)} is not a number", "Remove the leading zero."))
         if kind == "string" and "\\" in _ESCAPES.sub("", word):
-            raise Flawed(Flaw(self.at, "the text contains an unknown escape", "Write \\\\ for a backslash."))
+            raise ParseError(
+                SyntaxProblem(self.at, "the text contains an unknown escape", "Write \\\\ for a backslash.")
+            )
 
 
-def whole(text: str) -> int:
+def parse_integer(text: str) -> int:
     """Return the value of a decimal, hexadecimal or octal number."""
     base = 16 if text[1:2] in ("x", "X") else 8 if re.fullmatch("0[0-7]+", text) else 10
     # Python refuses to parse very long numbers. Any number this large is invalid here anyway.

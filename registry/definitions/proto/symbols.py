@@ -4,14 +4,14 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from typing import Literal
 
-from ..flaws import At, Flaw, short
+from ..flaws import Position, SyntaxProblem, quote_short
 from . import wellknown
 from .tree import Enum, Field, Message, ProtoFile
 
 Kind = Literal["package", "message", "enum", "value", "field", "extension", "oneof", "service", "method"]
 Node = Message | Enum | Field | None
 _HOLDERS = ("package", "message", "enum", "service")
-_WORDS = {"extension": "a field", "value": "a value of an enum"}
+_KIND_DESCRIPTIONS = {"extension": "a field", "value": "a value of an enum"}
 
 
 @dataclass(frozen=True, slots=True)
@@ -31,7 +31,7 @@ class Symbol:
     def said(self) -> str:
         """A description of the kind of declaration."""
         article = "an" if self.kind in ("enum", "oneof") else "a"
-        return _WORDS.get(self.kind, f"{article} {self.kind}")
+        return _KIND_DESCRIPTIONS.get(self.kind, f"{article} {self.kind}")
 
 
 class Symbols:
@@ -39,55 +39,55 @@ class Symbols:
 
     def __init__(self, file: ProtoFile) -> None:
         self.package = file.package
-        self.missing = tuple(each for each in file.imports if each.name not in wellknown.FILES)
+        self.missing = tuple(import_ for import_ in file.imports if import_.name not in wellknown.FILES)
         """Imported files whose declarations are unknown."""
-        self.flaws: list[Flaw] = []
-        self._known: dict[str, Symbol] = {}
-        for each in file.imports:
-            for name, is_enum in wellknown.FILES.get(each.name, ()):
-                self._known[name] = Symbol("enum" if is_enum else "message", name)
-                self._known["google"] = Symbol("package", "google")
-                self._known["google.protobuf"] = Symbol("package", "google.protobuf")
-        self._packages(file)
-        for symbol, at in _declared(file):
-            self._add(symbol, at)
+        self.problems: list[SyntaxProblem] = []
+        self._by_name: dict[str, Symbol] = {}
+        for import_ in file.imports:
+            for name, is_enum in wellknown.FILES.get(import_.name, ()):
+                self._by_name[name] = Symbol("enum" if is_enum else "message", name)
+                self._by_name["google"] = Symbol("package", "google")
+                self._by_name["google.protobuf"] = Symbol("package", "google.protobuf")
+        self._add_packages(file)
+        for symbol, position in _iter_symbols(file):
+            self._add(symbol, position)
 
-    def _packages(self, file: ProtoFile) -> None:
+    def _add_packages(self, file: ProtoFile) -> None:
         steps = file.package.split(".") if file.package else []
         for end in range(1, len(steps) + 1):
             name = ".".join(steps[:end])
-            self._add(Symbol("package", name), file.package_at)
+            self._add(Symbol("package", name), file.package_position)
 
-    def _add(self, symbol: Symbol, at: At) -> None:
-        taken = self._known.get(symbol.name)
-        if taken is None:
-            self._known[symbol.name] = symbol
-        elif not (taken.kind == symbol.kind == "package"):
+    def _add(self, symbol: Symbol, position: Position) -> None:
+        existing = self._by_name.get(symbol.name)
+        if existing is None:
+            self._by_name[symbol.name] = symbol
+        elif not (existing.kind == symbol.kind == "package"):
             name = symbol.name.removeprefix(f"{self.package}.") if self.package else symbol.name
-            message = f"{short(name)} is declared already, as {taken.said}"
+            message = f"{quote_short(name)} is declared already, as {existing.said}"
             if symbol.kind == "value":
                 message += "; values of an enum share the names around it"
-            self.flaws.append(Flaw(at, message, "Rename one of the two."))
+            self.problems.append(SyntaxProblem(position, message, "Rename one of the two."))
 
-    def full(self, name: str) -> str:
+    def qualify(self, name: str) -> str:
         """Return a name in this file with its package."""
         return f"{self.package}.{name}" if self.package else name
 
     def find(self, name: str, scope: str, *, types_only: bool = False) -> Symbol | None:
         """Return the declaration that `name` refers to within `scope`, or None if there is none."""
         if name.startswith("."):
-            return self._known.get(name[1:])
+            return self._by_name.get(name[1:])
         first, _, rest = name.partition(".")
         outer = scope
         while outer:
             outer = outer.rpartition(".")[0]
-            found = self._known.get(f"{outer}.{first}" if outer else first)
-            if found is None:
+            symbol = self._by_name.get(f"{outer}.{first}" if outer else first)
+            if symbol is None:
                 continue
-            if rest and found.kind in _HOLDERS:
-                return self._known.get(f"{found.name}.{rest}")
-            if not rest and (found.is_type or not types_only):
-                return found
+            if rest and symbol.kind in _HOLDERS:
+                return self._by_name.get(f"{symbol.name}.{rest}")
+            if not rest and (symbol.is_type or not types_only):
+                return symbol
         return None
 
     def may_be_elsewhere(self, name: str, scope: str) -> bool:
@@ -95,16 +95,16 @@ class Symbols:
         if not self.missing:
             return False
         first = name.lstrip(".").partition(".")[0]
-        holder = self._known.get(first) if name.startswith(".") else self.find(first, scope)
+        holder = self._by_name.get(first) if name.startswith(".") else self.find(first, scope)
         return holder is None or holder.kind == "package"
 
 
-def _declared(file: ProtoFile) -> Iterator[tuple[Symbol, At]]:
+def _iter_symbols(file: ProtoFile) -> Iterator[tuple[Symbol, Position]]:
     package = f"{file.package}." if file.package else ""
     for message in file.messages:
-        yield from _in_message(message, package)
+        yield from _iter_message_symbols(message, package)
     for enum in file.enums:
-        yield from _in_enum(enum, package)
+        yield from _iter_enum_symbols(enum, package)
     for service in file.services:
         yield Symbol("service", package + service.name), service.at
         for method in service.methods:
@@ -113,24 +113,24 @@ def _declared(file: ProtoFile) -> Iterator[tuple[Symbol, At]]:
         yield Symbol("extension", package + field.name, field), field.name_at
 
 
-def _in_message(message: Message, package: str) -> Iterator[tuple[Symbol, At]]:
-    own = package + message.name
-    yield Symbol("message", own, message), message.at
+def _iter_message_symbols(message: Message, package: str) -> Iterator[tuple[Symbol, Position]]:
+    full_name = package + message.name
+    yield Symbol("message", full_name, message), message.at
     for oneof in message.oneofs:
-        yield Symbol("oneof", f"{own}.{oneof.name}"), oneof.at
+        yield Symbol("oneof", f"{full_name}.{oneof.name}"), oneof.at
     for field in message.fields:
-        yield Symbol("field", f"{own}.{field.name}", field), field.name_at
+        yield Symbol("field", f"{full_name}.{field.name}", field), field.name_at
     for inner in message.messages:
-        yield from _in_message(inner, package)
+        yield from _iter_message_symbols(inner, package)
     for enum in message.enums:
-        yield from _in_enum(enum, package)
+        yield from _iter_enum_symbols(enum, package)
     for field in message.extends:
-        yield Symbol("extension", f"{own}.{field.name}", field), field.name_at
+        yield Symbol("extension", f"{full_name}.{field.name}", field), field.name_at
 
 
-def _in_enum(enum: Enum, package: str) -> Iterator[tuple[Symbol, At]]:
-    own = package + enum.name
-    yield Symbol("enum", own, enum), enum.at
-    around = own.rpartition(".")[0]
+def _iter_enum_symbols(enum: Enum, package: str) -> Iterator[tuple[Symbol, Position]]:
+    full_name = package + enum.name
+    yield Symbol("enum", full_name, enum), enum.at
+    scope = full_name.rpartition(".")[0]
     for value in enum.values:
-        yield Symbol("value", f"{around}.{value.name}" if around else value.name), value.at
+        yield Symbol("value", f"{scope}.{value.name}" if scope else value.name), value.at

@@ -4,7 +4,7 @@ import re
 from collections.abc import Iterator
 from dataclasses import dataclass, field
 
-from ..flaws import START, At
+from ..flaws import START, Position
 
 SCALARS = frozenset(
     [
@@ -37,7 +37,7 @@ class Option:
     kind: str
     """One of "name", "integer", "float", "string" and "block"."""
     value: str
-    at: At = START
+    at: Position = START
 
     @property
     def shown(self) -> str:
@@ -54,7 +54,7 @@ class Range:
 
     start: int
     end: int
-    at: At = START
+    at: Position = START
 
     def __contains__(self, number: int) -> bool:
         return self.start <= number <= self.end
@@ -76,9 +76,9 @@ class Field:
     is_group: bool = False
     doc: str = field(default="", compare=False)
     options: Options = field(default=(), compare=False)
-    at: At = field(default=START, compare=False)
-    name_at: At = field(default=START, compare=False)
-    number_at: At = field(default=START, compare=False)
+    at: Position = field(default=START, compare=False)
+    name_at: Position = field(default=START, compare=False)
+    number_at: Position = field(default=START, compare=False)
 
     @property
     def line(self) -> int:
@@ -86,7 +86,7 @@ class Field:
         return self.at.line
 
     @property
-    def shown_type(self) -> str:
+    def labeled_type(self) -> str:
         """The type, including the label."""
         if self.label == "map":
             return f"map<{self.key}, {self.type}>"
@@ -94,19 +94,19 @@ class Field:
 
     def option(self, name: str) -> Option | None:
         """Return the option with this plain name."""
-        return next((each for each in self.options if each.name == (name,)), None)
+        return next((option for option in self.options if option.name == (name,)), None)
 
     @property
     def is_deprecated(self) -> bool:
         """Whether the field is marked as deprecated."""
-        said = self.option("deprecated")
-        return said is not None and said.value == "true"
+        option = self.option("deprecated")
+        return option is not None and option.value == "true"
 
     @property
     def json_name(self) -> str:
         """The name of the field in JSON."""
-        own = self.option("json_name")
-        return own.value if own is not None else camel(self.name)
+        option = self.option("json_name")
+        return option.value if option is not None else to_camel_case(self.name)
 
 
 @dataclass(frozen=True, slots=True)
@@ -117,15 +117,15 @@ class Value:
     number: int
     doc: str = field(default="", compare=False)
     options: Options = field(default=(), compare=False)
-    at: At = field(default=START, compare=False)
+    at: Position = field(default=START, compare=False)
 
 
 @dataclass(frozen=True, slots=True)
-class Reserved:
+class Reservations:
     """Numbers and names that must not be used."""
 
     ranges: tuple[Range, ...] = ()
-    names: tuple[tuple[str, At], ...] = ()
+    names: tuple[tuple[str, Position], ...] = ()
 
 
 @dataclass(frozen=True, slots=True)
@@ -134,10 +134,10 @@ class Enum:
 
     name: str
     values: tuple[Value, ...] = ()
-    reserved: Reserved = Reserved()
+    reserved: Reservations = Reservations()
     doc: str = field(default="", compare=False)
     options: Options = field(default=(), compare=False)
-    at: At = field(default=START, compare=False)
+    at: Position = field(default=START, compare=False)
 
 
 @dataclass(frozen=True, slots=True)
@@ -146,7 +146,7 @@ class Oneof:
 
     name: str
     options: Options = ()
-    at: At = START
+    at: Position = START
 
 
 @dataclass(frozen=True, slots=True)
@@ -160,13 +160,13 @@ class Message:
     oneofs: tuple[Oneof, ...] = ()
     extends: tuple[Field, ...] = ()
     """Extensions of other messages that are declared in this message."""
-    reserved: Reserved = Reserved()
+    reserved: Reservations = Reservations()
     extensible: tuple[Range, ...] = ()
     range_options: Options = ()
     """The options of all extension ranges."""
     doc: str = field(default="", compare=False)
     options: Options = field(default=(), compare=False)
-    at: At = field(default=START, compare=False)
+    at: Position = field(default=START, compare=False)
 
     @property
     def line(self) -> int:
@@ -176,8 +176,8 @@ class Message:
     def walk(self) -> Iterator["Message"]:
         """Yield this message and all messages nested in it."""
         yield self
-        for each in self.messages:
-            yield from each.walk()
+        for nested in self.messages:
+            yield from nested.walk()
 
 
 @dataclass(frozen=True, slots=True)
@@ -191,9 +191,9 @@ class Method:
     response_streams: bool = False
     doc: str = field(default="", compare=False)
     options: Options = field(default=(), compare=False)
-    at: At = field(default=START, compare=False)
-    request_at: At = field(default=START, compare=False)
-    response_at: At = field(default=START, compare=False)
+    at: Position = field(default=START, compare=False)
+    request_at: Position = field(default=START, compare=False)
+    response_at: Position = field(default=START, compare=False)
 
     @property
     def line(self) -> int:
@@ -220,7 +220,7 @@ class Service:
     methods: tuple[Method, ...] = ()
     doc: str = field(default="", compare=False)
     options: Options = field(default=(), compare=False)
-    at: At = field(default=START, compare=False)
+    at: Position = field(default=START, compare=False)
 
     @property
     def line(self) -> int:
@@ -233,7 +233,7 @@ class Import:
     """An import of another file."""
 
     name: str
-    at: At = START
+    at: Position = START
 
 
 @dataclass(frozen=True, slots=True)
@@ -248,25 +248,25 @@ class ProtoFile:
     enums: tuple[Enum, ...] = ()
     extends: tuple[Field, ...] = ()
     options: Options = ()
-    package_at: At = START
+    package_position: Position = START
 
     def walk(self) -> Iterator[Message]:
         """Yield every message, followed by those nested in it."""
-        for each in self.messages:
-            yield from each.walk()
+        for message in self.messages:
+            yield from message.walk()
 
-    def all_enums(self) -> Iterator[Enum]:
+    def iter_enums(self) -> Iterator[Enum]:
         """Yield every enum, including those nested in messages."""
         yield from self.enums
-        for each in self.walk():
-            yield from each.enums
+        for message in self.walk():
+            yield from message.enums
 
     def message(self, name: str) -> Message | None:
         """Return the message with this name, which may include the package."""
-        plain = name.removeprefix(".").removeprefix(f"{self.package}." if self.package else "")
-        return next((each for each in self.walk() if each.name == plain), None)
+        local_name = name.removeprefix(".").removeprefix(f"{self.package}." if self.package else "")
+        return next((message for message in self.walk() if message.name == local_name), None)
 
 
-def camel(name: str) -> str:
+def to_camel_case(name: str) -> str:
     """Convert a name such as `order_id` to orderId."""
-    return re.sub("_+([^_]?)", lambda found: found[1].upper(), name)
+    return re.sub("_+([^_]?)", lambda match: match[1].upper(), name)

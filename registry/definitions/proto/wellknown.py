@@ -4,7 +4,7 @@ from typing import Literal
 
 Target = Literal["file", "message", "field", "oneof", "enum", "value", "service", "method", "range"]
 
-_PLAIN = {
+_SHORT_NAMES = {
     "any": "Any",
     "api": "Api Method Mixin",
     "duration": "Duration",
@@ -34,11 +34,11 @@ FILES: dict[str, tuple[tuple[str, bool], ...]] = {
     f"google/protobuf/{file}.proto": tuple(
         (f"google.protobuf.{name.removeprefix('enum:')}", name.startswith("enum:")) for name in names.split()
     )
-    for file, names in _PLAIN.items()
+    for file, names in _SHORT_NAMES.items()
 }
 """The full names that each file declares, and whether each is an enum."""
 
-OPTIONS_OF: dict[Target, str] = {
+OPTION_MESSAGES: dict[Target, str] = {
     "file": "google.protobuf.FileOptions",
     "message": "google.protobuf.MessageOptions",
     "field": "google.protobuf.FieldOptions",
@@ -49,7 +49,7 @@ OPTIONS_OF: dict[Target, str] = {
     "method": "google.protobuf.MethodOptions",
     "range": "google.protobuf.ExtensionRangeOptions",
 }
-EXTENSIBLE = frozenset({*OPTIONS_OF.values(), "google.protobuf.FeatureSet"})
+EXTENSIBLE = frozenset({*OPTION_MESSAGES.values(), "google.protobuf.FeatureSet"})
 """Messages in these files that can be extended, with field numbers from 1,000."""
 DEFINING_OPTIONS = EXTENSIBLE - {"google.protobuf.FeatureSet"}
 

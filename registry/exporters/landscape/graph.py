@@ -166,7 +166,7 @@ def _lines(agreement: Agreement) -> Iterator[tuple[str, str, Literal["call", "me
         consumer, provider = contract.consumer, contract.provider
         if not consumer or not provider or (contract.protocol == "amqp" and provider in producers):
             continue  # messages of this contract use its provider's topic
-        words = labels.choice(contract.protocol) if contract.protocol else ""
+        words = labels.format_choice(contract.protocol) if contract.protocol else ""
         if contract.protocol in HANDED_OVER:
             yield provider, consumer, "message", words
         else:

@@ -8,7 +8,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from typing import Any
 
 from ...record import labels
-from ...record.base import in_words
+from ...record.base import format_duration
 
 __all__ = [
     "UNSTATED", "Written", "begun", "bullets", "choice", "duration", "fence", "guarded", "heading", "lines", "listed",
@@ -69,7 +69,7 @@ def _escaped(found: re.Match[str]) -> str:
 
 
 def choice(value: str | None) -> str | None:
-    return labels.choice(value) if value else None
+    return labels.format_choice(value) if value else None
 
 
 def quantity(value: Any, unit: str) -> str | None:
@@ -78,7 +78,7 @@ def quantity(value: Any, unit: str) -> str | None:
 
 def duration(value: str | None) -> str | None:
     """Write a duration for readers, with its exact value: `7 days (P7D)`."""
-    return f"{in_words(value)} ({value})" if value else None
+    return f"{format_duration(value)} ({value})" if value else None
 
 
 def heading(level: int, title: str, name: Any = None, *, named: bool = False) -> str:

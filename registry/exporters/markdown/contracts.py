@@ -6,7 +6,7 @@ from itertools import chain
 from typing import Any, Literal, get_args, get_origin
 
 from ...record import DesignRecord, labels
-from ...record.base import Part, unit_of
+from ...record.base import Part, get_unit
 from ...record.contracts import Authentication, Contract, Definition, Header, Operation
 from ...record.policy import LIVE_PARTS, CircuitBreaker, Policy, RateLimit, Retry, Timeouts
 from .cells import (
@@ -89,7 +89,7 @@ def _definition(definition: Definition) -> Iterator[str]:
         yield from fence("json", frame.body_schema, "Schema")
         yield from fence("json", frame.example, "Example")
     names = [name for name in Definition.model_fields if name not in ("proto", "graphql", "frames", "message_headers")]
-    yield bullets(*((labels.field(name), getattr(definition, name)) for name in names))
+    yield bullets(*((labels.format_field(name), getattr(definition, name)) for name in names))
     if definition.message_headers:
         rows = [(each.name, each.value, _required(each)) for each in definition.message_headers]
         yield table(("Message header", "Value", "Required"), rows)
@@ -212,9 +212,9 @@ def _differing(part: str, own: Part) -> Iterator[tuple[str, str]]:
         if (value := getattr(own, name)) in (None, ()):
             continue
         chosen = any(get_origin(each) is Literal for each in get_args(info.annotation))
-        written = listed(value) if isinstance(value, tuple) else labels.choice(value) if chosen else _said(value)
-        unit = unit_of(name, info)
-        yield f"{labels.field(part)}: {labels.field(name)}", Written(f"{written} {unit}".strip())
+        written = listed(value) if isinstance(value, tuple) else labels.format_choice(value) if chosen else _said(value)
+        unit = get_unit(name, info)
+        yield f"{labels.format_field(part)}: {labels.format_field(name)}", Written(f"{written} {unit}".strip())
 
 
 def _said(value: Any) -> str:

@@ -68,7 +68,7 @@ def topology(record: DesignRecord) -> Iterator[str]:
     yield heading(2, "2. Integration Topology Diagram")
     yield from fence("mermaid", topology_mermaid(record))
     names = type(record.topology).model_fields
-    yield bullets(*((labels.field(name), getattr(record.topology, name)) for name in names))
+    yield bullets(*((labels.format_field(name), getattr(record.topology, name)) for name in names))
 
 
 def events(record: DesignRecord) -> Iterator[str]:

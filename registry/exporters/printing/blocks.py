@@ -10,7 +10,7 @@ from typing import Literal, NamedTuple
 from markdown_it.tree import SyntaxTreeNode
 
 from ...record import DesignRecord
-from ...record.characters import visible
+from ...record.characters import reveal_hidden
 from ..base import CannotExport
 from ..markdown import Cover, markdown
 from ..paper import CSS, diagrams, parser
@@ -39,7 +39,7 @@ class Block:
 
 
 def blocks(record: DesignRecord, cover: Cover) -> Iterator[Block]:
-    text, pictures, section = visible(markdown(record, cover)), diagrams(record), ""
+    text, pictures, section = reveal_hidden(markdown(record, cover)), diagrams(record), ""
     if text.count("\n") > MAX_LINES:
         raise CannotExport(f"The document has more than {MAX_LINES:,} lines.", "Export it as a web page.")
     for node in SyntaxTreeNode(parser().parse(text)).children:
@@ -86,7 +86,7 @@ def _widths(rows: list[list[list[Run]]]) -> list[float]:
 
 
 def _diagram(svg: str) -> Block:
-    svg = visible(svg)
+    svg = reveal_hidden(svg)
     description = " ".join(html.unescape(each) for each in re.findall("<desc>(.*?)</desc>", svg))
     return Block("diagram", description, svg=svg.replace(">", f"><style>{_style()}</style>", 1))
 

@@ -9,7 +9,7 @@ from typing import Any
 import typst
 
 from ...record import DesignRecord
-from ...record.documents import content_hash
+from ...record.documents import hash_content
 from ..base import CannotExport
 from ..markdown import Cover
 from .blocks import blocks
@@ -21,7 +21,7 @@ PICTURE = (
 
 
 def pdf(record: DesignRecord, cover: Cover) -> bytes:
-    document = asdict(cover) | {"hash": content_hash(record), "blocks": list(map(asdict, blocks(record, cover)))}
+    document = asdict(cover) | {"hash": hash_content(record), "blocks": list(map(asdict, blocks(record, cover)))}
     try:
         return _compile(LAYOUT.read_bytes(), sys_inputs={"document": json.dumps(document)}, pdf_standards=["a-2b"])
     except typst.TypstError as error:

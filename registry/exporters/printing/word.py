@@ -12,7 +12,7 @@ from docx.shared import Emu, Mm, Pt
 from docx.text.paragraph import Paragraph
 
 from ...record import DesignRecord
-from ...record.documents import content_hash
+from ...record.documents import hash_content
 from ..archives import zipped
 from ..markdown import Cover
 from .blocks import Block, Run, blocks
@@ -24,7 +24,7 @@ NOT_XML = re.compile("[\\x00-\\x08\\x0b\\x0c\\x0e-\\x1f\\ufffe\\uffff]")
 
 
 def word(record: DesignRecord, cover: Cover) -> bytes:
-    document = _empty(cover, content_hash(record))
+    document = _empty(cover, hash_content(record))
     for block in blocks(record, cover):
         _add(document, block)
     saved = io.BytesIO()

@@ -67,7 +67,7 @@ def read(folder: Folder, paths: list[str], landscape: Landscape) -> None:
 
 
 def _entities(folder: Folder, path: str, landscape: Landscape) -> Iterator[_Entity]:
-    for offset, source in _documents(characters.without(folder.text(path)), path):
+    for offset, source in _documents(characters.remove_hidden(folder.text(path)), path):
         above = ("items",) if "items" in dict_of(source.value) else ()
         listed = list_of(source.value["items"] if above else source.value)
         for index, value in enumerate(map(dict_of, listed or [source.value])):

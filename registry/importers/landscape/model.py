@@ -32,7 +32,7 @@ def squashed(name: str) -> str:
 
 
 def title(value: Any) -> str:
-    return characters.without(line(value, 200) or "")
+    return characters.remove_hidden(line(value, 200) or "")
 
 
 def slug_of(name: str, place: Place) -> str:

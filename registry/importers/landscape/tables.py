@@ -53,7 +53,7 @@ def tables_in(content: bytes, file: str, landscape: Landscape) -> list[Table]:
 
 
 def _cleaned(value: Any) -> str:
-    text = characters.without(unicodedata.normalize("NFC", "" if value is None else str(value)))
+    text = characters.remove_hidden(unicodedata.normalize("NFC", "" if value is None else str(value)))
     return prose(re.sub(r"[^\S\n]+", " ", text.replace("_x000D_", ""))) or ""
 
 

@@ -11,13 +11,13 @@ __all__ = ["entries"]
 
 
 def entries(document: DocumentNode) -> Iterator[Entry]:
-    types = list(graphql.types(document))
+    types = list(graphql.iter_types(document))
     names = {each.name for each in types}
 
     def row(name: str, kind: str, text: str = "", *, is_required: bool = False) -> Row:
         return Row(name, kind, text, is_required, kind.strip("[]!") if kind.strip("[]!") in names else "")
 
-    for operation in graphql.operations(document):
+    for operation in graphql.iter_operations(document):
         arguments = [row(each.name, each.type, each.doc, is_required=each.is_required) for each in operation.arguments]
         tables = {"Arguments": arguments, "Result": [row(operation.name, operation.returns)]}
         tags = ("deprecated",) if operation.is_deprecated else ()

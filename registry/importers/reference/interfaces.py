@@ -34,7 +34,7 @@ def list_changes_outside_record(old: Interface, new: Interface) -> Iterator[str]
     finder = DifferenceFinder(
         old.follow,
         new.follow,
-        named=NAMED_SCHEMAS | new.named,
+        name_keywords=NAMED_SCHEMAS | new.named,
         mark=lambda before, after: id(before) in old.recorded_schemas and id(after) in new.recorded_schemas,
     )
     for name, part in old.parts.items():

@@ -12,7 +12,7 @@ __all__ = ["build_interface", "entries"]
 
 def entries(files: list[ProtoFile]) -> Iterator[Entry]:
     types: dict[str, Message | Enum] = {_full(file.package, each.name): each for file in files for each in file.walk()}
-    types |= {_full(file.package, each.name): each for file in files for each in file.all_enums()}
+    types |= {_full(file.package, each.name): each for file in files for each in file.iter_enums()}
 
     def link(name: str, scope: str) -> str:
         steps = [] if name.startswith(".") else scope.split(".")
@@ -38,7 +38,7 @@ def entries(files: list[ProtoFile]) -> Iterator[Entry]:
         rows = [
             Row(
                 f"{each.name} = {each.number}",
-                each.shown_type,
+                each.labeled_type,
                 each.doc,
                 each.label == "required",
                 link(each.type, name),
@@ -55,14 +55,14 @@ def build_interface(files: list[ProtoFile]) -> Interface:
         for message in file.walk():
             fields = {f"{field.name} = {field.number}": _describe_field(field) for field in message.fields}
             parts[_full(file.package, message.name)] = {"fields": fields}
-        for enum in file.all_enums():
+        for enum in file.iter_enums():
             values: dict[str, Any] = {f"{value.name} = {value.number}": {} for value in enum.values}
             parts[_full(file.package, enum.name)] = {"values": values}
     return Interface(parts, named=frozenset({"fields", "values"}), extensible=frozenset({"fields", "values"}))
 
 
 def _describe_field(field: Field) -> dict[str, str]:
-    facts = {"type": field.shown_type, "label": field.label, "oneof": field.oneof, "JSON name": field.json_name}
+    facts = {"type": field.labeled_type, "label": field.label, "oneof": field.oneof, "JSON name": field.json_name}
     if field.label != "required":
         default = field.option("default")
         facts["default"] = default.value if default else ""

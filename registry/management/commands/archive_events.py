@@ -7,7 +7,7 @@ from django.core.management.base import BaseCommand, CommandParser
 
 from registry.management.ages import add_age
 from registry.management.refusals import explained
-from registry.quantities.plurals import counted
+from registry.quantities.plurals import format_count
 from registry.services.operations import audit_archives
 
 
@@ -22,5 +22,5 @@ class Command(BaseCommand):
         folder = options["folder"]
         with explained():
             count = audit_archives.archive(folder, before=options["before"])
-        archived = counted(count, "event is", "events are")
+        archived = format_count(count, "event is", "events are")
         self.stdout.write(f"{archived} now only in {folder}." if count else "No event is that old.")

@@ -11,7 +11,7 @@ from django.utils import timezone
 from registry.dead_letters.redrives import recovery
 from registry.errors import DomainError
 from registry.models import Person
-from registry.quantities.plurals import counted
+from registry.quantities.plurals import format_count
 from registry.services.live import releases
 
 
@@ -31,9 +31,11 @@ class Command(BaseCommand):
                 letters, redrives = recovery.restored(by=by)
         except DomainError as refused:
             raise CommandError(str(refused)) from None
-        self.stdout.write(f"{counted(len(made), 'release')} made again; services and the front take them from here.")
+        self.stdout.write(
+            f"{format_count(len(made), 'release')} made again; services and the front take them from here."
+        )
         if redrives:
             self.stdout.write(
-                f"{counted(redrives, 'redrive is', 'redrives are')} paused, and no one knows whether"
-                f" {counted(letters, 'message was', 'messages were')} sent since the backup; people on call decide."
+                f"{format_count(redrives, 'redrive is', 'redrives are')} paused, and no one knows whether"
+                f" {format_count(letters, 'message was', 'messages were')} sent since the backup; people on call decide."
             )

@@ -7,7 +7,7 @@ from typing import Any
 from django.core.management.base import BaseCommand
 
 from registry.models import Environment, Integration, SearchEntry, SearchWord, System, Team
-from registry.quantities.plurals import counted
+from registry.quantities.plurals import format_count
 from registry.services import search_entries
 
 
@@ -30,7 +30,7 @@ class Command(BaseCommand):
             if done % 500 == 0:
                 self.stdout.write(f"{done:,} of {len(keys):,} integrations, {time.monotonic() - begun:.0f} s")
         found_in = f"{SearchEntry.objects.count():,} entries, {SearchWord.objects.count():,} words"
-        self.stdout.write(f"{counted(len(keys), 'integration')}: {found_in}. {time.monotonic() - begun:.0f} s")
+        self.stdout.write(f"{format_count(len(keys), 'integration')}: {found_in}. {time.monotonic() - begun:.0f} s")
 
     def catalog(self) -> None:
         """Update the entries of the catalog, and delete those of deleted rows."""

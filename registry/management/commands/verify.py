@@ -6,7 +6,7 @@ from typing import Any
 from django.core.management.base import BaseCommand, CommandError, CommandParser
 
 from registry.models import Release, Review
-from registry.quantities.plurals import counted
+from registry.quantities.plurals import format_count
 from registry.services.review import verification
 from registry.services.review.verification import Check, Verification
 
@@ -63,7 +63,7 @@ class Command(BaseCommand):
         wrong = [digest for digest in sorted(hashes) if not verification.verify(digest).is_genuine]
         for digest in wrong:
             self.stderr.write(f"{digest} differs from what was signed")
-        versions = counted(len(hashes), "version")
+        versions = format_count(len(hashes), "version")
         if wrong:
             raise CommandError(
                 f"{len(wrong)} of {versions} {'differs' if len(wrong) == 1 else 'differ'} from what was signed."

@@ -6,7 +6,7 @@ from typing import Any
 from django.core.management.base import BaseCommand, CommandError, CommandParser
 
 from registry.management.refusals import explained
-from registry.quantities.plurals import counted
+from registry.quantities.plurals import format_count
 from registry.services.audit import events
 from registry.services.operations import audit_archives
 
@@ -22,15 +22,17 @@ class Command(BaseCommand):
         verdict = events.verify(chain=options["chain"])
         for fault in verdict.faults:
             self.stderr.write(f"{fault.chain} {fault.sequence}: {fault.message}")
-        read = f"{counted(verdict.events, 'event')} in {counted(verdict.chains, 'chain')}"
+        read = f"{format_count(verdict.events, 'event')} in {format_count(verdict.chains, 'chain')}"
         if not verdict.is_whole:
             raise CommandError(
-                f"{read} read; {counted(len(verdict.faults), 'fault')} found. The audit log was changed."
+                f"{read} read; {format_count(len(verdict.faults), 'fault')} found. The audit log was changed."
             )
         self.stdout.write(f"{read} read; every hash is right.")
         if options["archives"]:
             with explained():
                 count = audit_archives.verify(options["archives"])
-            self.stdout.write(f"{counted(count, 'archived event')} read; every chain is complete from its first event.")
+            self.stdout.write(
+                f"{format_count(count, 'archived event')} read; every chain is complete from its first event."
+            )
         elif verdict.archived:
-            self.stdout.write(f"{counted(verdict.archived, 'older event')} archived. Check them with --archives.")
+            self.stdout.write(f"{format_count(verdict.archived, 'older event')} archived. Check them with --archives.")

@@ -15,7 +15,7 @@ from django.utils import timezone
 from registry import sealing
 from registry.errors import Conflict, Invalid, NotAllowed
 from registry.models import AuthenticatorApp, Event, Passkey, Person, RecoveryCode
-from registry.record.documents import canonical_bytes
+from registry.record.documents import to_canonical_bytes
 from registry.record.findings import Problem
 from registry.services import locks
 from registry.services.accounts import attempts, mails
@@ -106,7 +106,7 @@ def _require_attempts_left(person: Person) -> None:
     """Count wrong codes in the audit log. Six digits could be guessed while the cache is unavailable."""
     since = timezone.now() - timedelta(seconds=attempts.WINDOW_SECONDS)
     failures = Event.objects.filter(subject=f"person/{person}", kind="person.sign_in_failed", at__gt=since)
-    of_codes = failures.filter(data=canonical_bytes({"reason": "code"}).decode())
+    of_codes = failures.filter(data=to_canonical_bytes({"reason": "code"}).decode())
     times = list(of_codes.values_list("at", flat=True))
     if len(times) >= MAX_WRONG_CODES:
         raise attempts.TooManyAttempts("Too many wrong codes.", (min(times) - since).total_seconds())

@@ -8,7 +8,7 @@ from typing import Any
 
 from registry import origin, signing, streaming
 from registry.models import ChainCheckpoint, ChainHead, Event, Integration, Person, System
-from registry.record.documents import canonical_bytes
+from registry.record.documents import to_canonical_bytes
 from registry.services.audit import announcements
 
 REGISTRY = "registry"
@@ -50,7 +50,7 @@ def _event(
         request_id=here.request_id[:100],
         kind=kind,
         subject=subject[:300],
-        data=canonical_bytes(data or {}).decode(),
+        data=to_canonical_bytes(data or {}).decode(),
     )
 
 
@@ -141,7 +141,7 @@ def line(event: Event) -> bytes:
         "previous_hash": event.previous_hash,
         "hash": event.hash,
     }
-    return canonical_bytes(told) + b"\n"
+    return to_canonical_bytes(told) + b"\n"
 
 
 def is_signed(checkpoint: ChainCheckpoint) -> bool:

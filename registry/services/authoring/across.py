@@ -7,7 +7,7 @@ from django.db import connection
 
 from registry.models import IndexedContract, IndexedEvent, IndexedTopic, Revision
 from registry.record import DesignRecord, pointers
-from registry.record.base import seconds
+from registry.record.base import to_seconds
 from registry.record.findings import Finding
 from registry.rules import Call, Event, Facts, Impact, Landscape, Numbers, Owner, Topic, check_across, facts, impact
 from registry.rules.chains import MAX_CHAIN_LENGTH
@@ -159,7 +159,7 @@ def _rows(found: Any, own: Facts, *columns: str) -> Any:
 def topic(row: tuple[Any, ...]) -> Topic:
     """Convert an index row to a topic."""
     slug, major, minor, state, name, broker, kind, partitions, key, retention = row
-    kept = seconds(retention) if retention else None
+    kept = to_seconds(retention) if retention else None
     owner = Owner(slug, f"{major}.{minor}", state)
     return Topic(owner, _path("topics", name), name, broker, kind, partitions, key, kept)
 
@@ -172,7 +172,7 @@ def event(row: tuple[Any, ...]) -> Event:
 
 def _path(section: str, name: str) -> str:
     """Return the JSON Pointer of an item by its name, or of the section if it has none."""
-    return section + pointers.item(name) if name else section
+    return section + pointers.format_key_step(name) if name else section
 
 
 def everything() -> list[Facts]:

@@ -9,7 +9,7 @@ from typing import Any
 from django.db import models
 from django.db.models import ExpressionWrapper, Q
 
-from registry.definitions.schemas import schema_hash
+from registry.definitions.schemas import hash_schema
 from registry.models import (
     IndexedContract,
     IndexedEvent,
@@ -170,7 +170,7 @@ def _events(revision: Revision, record: DesignRecord) -> list[IndexedEvent]:
             type=each.type or "",
             publisher_slug=each.published_by or "",
             consumer_slugs=list(each.consumed_by),
-            schema_hash=schema_hash(each.data_schema) if each.data_schema else "",
+            schema_hash=hash_schema(each.data_schema) if each.data_schema else "",
         )
         for each in record.events
     ]

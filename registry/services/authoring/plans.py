@@ -101,7 +101,7 @@ def _check(step: Step, file: RecordFile, rules: list[house.HouseRule]) -> None:
 
 
 def _decide(step: Step, file: RecordFile, request: Request, *, by: Person) -> None:
-    current, content_hash = step.current, documents.content_hash(file.record)
+    current, content_hash = step.current, documents.hash_content(file.record)
     if current is None:
         step.action = "create"
     elif current.content_hash != content_hash:

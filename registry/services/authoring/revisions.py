@@ -79,7 +79,7 @@ def _restore_into_new(held: Integration, version: Version, told: dict[str, Any],
     base = draft.based_on
     assert base is not None
     record = _with_sections(base.record, version.record, told["sections"])
-    if documents.content_hash(record) == base.content_hash:
+    if documents.hash_content(record) == base.content_hash:
         raise Conflict(f"Version {base.version}, which is in force, is identical.", "Start a new draft.")
     write(held, draft, record, at=draft.created_at)
     note_contribution(draft, by=by, at=draft.created_at)
@@ -164,7 +164,7 @@ def found_on_saving(revision: Revision, record: DesignRecord) -> list[Finding]:
     save.
     """
     saved_hash, found = revision.__dict__.get(FOUND, ("", []))
-    return list(found) if saved_hash and saved_hash == documents.content_hash(record) else found_in(revision, record)
+    return list(found) if saved_hash and saved_hash == documents.hash_content(record) else found_in(revision, record)
 
 
 def others_since(revision: Revision, etag: str, *, than: Person, section: str = "") -> list[str]:
@@ -204,8 +204,8 @@ def write(integration: Integration, revision: Revision, record: DesignRecord, *,
     """Write a record to a version and to the index. The caller saves the integration."""
     revision.document = documents.dump(record)
     revision.format = documents.FORMAT
-    revision.content_hash = documents.content_hash(record)
-    revision.section_hashes = documents.section_hashes(record)
+    revision.content_hash = documents.hash_content(record)
+    revision.section_hashes = documents.hash_sections(record)
     revision.updated_at = integration.updated_at = at
     revision.__dict__.pop("record", None)
     revision.save()
@@ -235,7 +235,7 @@ def replace(
 ) -> Revision:
     """Replace the record of a draft whose rows the caller has locked. Nothing happens if it is unchanged."""
     before, old_hash, old_etag = held.record, held.content_hash, held.etag
-    if documents.content_hash(record) == old_hash:
+    if documents.hash_content(record) == old_hash:
         return held
     now = timezone.now()
     held.lock_version += 1
@@ -265,7 +265,7 @@ def _changes(before: DesignRecord, after: DesignRecord) -> list[dict[str, str]]:
 
 
 def _short(value: Any) -> str:
-    text = "" if value is None else value if isinstance(value, str) else documents.canonical_bytes(value).decode()
+    text = "" if value is None else value if isinstance(value, str) else documents.to_canonical_bytes(value).decode()
     return text if len(text) <= MAX_VALUE_LENGTH_TOLD else f"{text[: MAX_VALUE_LENGTH_TOLD - 1]}…"
 
 

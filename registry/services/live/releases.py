@@ -13,7 +13,7 @@ from registry.errors import Conflict
 from registry.live.document import compile_settings
 from registry.live.overrides import Overridden, overridden
 from registry.models import Environment, Integration, Override, Person, Release, ReleaseCounter, Revision
-from registry.record.documents import canonical_bytes
+from registry.record.documents import to_canonical_bytes
 from registry.record.findings import InvalidRecord
 from registry.services import locks, outbox
 from registry.services.audit import events
@@ -183,7 +183,7 @@ def _issue(
 ) -> Release:
     counter = _next(environment)
     record, forced = (laid.record, laid.forced) if laid else (revision.record, {})
-    body = canonical_bytes(
+    body = to_canonical_bytes(
         {
             **compile_settings(record, environment.slug, forced=forced),
             **({"override": override.served} if override else {}),

@@ -49,7 +49,7 @@ def subjects(slug: str = "") -> Iterator[Subject]:
     breakers = Func("in_force__document", template=_BREAKERS, output_field=JSONField())
     found = _in_force(slug).annotate(used=used, breakers=breakers).values_list(*about)
     for slug_, name, major, minor, stored_as, document, contracts in found.iterator(chunk_size=CHUNK):
-        record = DesignRecord.model_validate(upgrade(document | {"contracts": contracts}, stored_as=stored_as))
+        record = DesignRecord.model_validate(upgrade(document | {"contracts": contracts}, stored_format=stored_as))
         yield Subject(slug_, name, f"{major}.{minor}", record, places, url)
 
 

@@ -98,7 +98,7 @@ def _refuse_errors(found: list[Finding]) -> None:
 
 def _refuse_oversized(record: DesignRecord) -> None:
     for environment in Environment.objects.all():
-        size = len(documents.canonical_bytes(compile_settings(record, environment.slug)))
+        size = len(documents.to_canonical_bytes(compile_settings(record, environment.slug)))
         if size > MAX_BODY_SIZE - 1_000:
             message = f"gives {size:,} bytes of settings in {environment.name}; the limit is {MAX_BODY_SIZE:,}"
             raise Invalid([Problem("contracts", message, "Split the integration in two.")])

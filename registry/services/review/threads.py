@@ -91,7 +91,7 @@ def take(comment: Comment, *, by: Person) -> Review | None:
     integration, thread, held = _locked_proposal(comment, by)
     revision = thread.revision
     try:
-        record = documents.with_value(revision.record, thread.path, held.proposal)
+        record = documents.replace_value(revision.record, thread.path, held.proposal)
     except KeyError:
         raise Conflict("The record no longer has this field.", "Decline the proposal, or edit the draft.") from None
     except InvalidRecord as refused:
@@ -174,7 +174,7 @@ def _require_fitting(revision: Revision, path: str, proposal: Any) -> None:
         raise Invalid([Problem("proposal", "needs a field", "Propose a value on a field, not on the whole record.")])
     record = revision.record
     try:
-        proposed = documents.with_value(record, path, proposal)
+        proposed = documents.replace_value(record, path, proposal)
     except InvalidRecord as refused:
         first = refused.problems[0]
         raise Invalid([Problem("proposal", first.message, first.fix)]) from None
@@ -197,5 +197,5 @@ def _tell(kind: str, integration: Integration, thread: Thread, comment: Comment 
     if comment is not None:
         data |= {"comment": comment.pk, "text": comment.text[:500]}
         if comment.proposes:
-            data["proposal"] = documents.canonical_bytes(comment.proposal).decode()[:500]
+            data["proposal"] = documents.to_canonical_bytes(comment.proposal).decode()[:500]
     events.record(kind, by=by, integration=integration, subject=subject(thread.revision), data=data)

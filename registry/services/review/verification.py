@@ -133,7 +133,7 @@ def _newest(releases: Iterable[Release]) -> set[int]:
 
 
 def _review(review: Review) -> VerifiedReview:
-    written = hashlib.sha256(documents.canonical_bytes(review.document)).hexdigest()
+    written = hashlib.sha256(documents.to_canonical_bytes(review.document)).hexdigest()
     checks = [Check("The stored record has this hash.", written == review.content_hash)]
     sign_offs = tuple(VerifiedSignOff(each, tuple(_sign_off(review, each))) for each in review.sign_offs.all())
     if review.state == Review.State.APPROVED:

@@ -43,7 +43,7 @@ def test_markdown_carries_the_history_and_five_signatures(approved: Integration,
 def test_the_record_comes_back_whole(approved: Integration, by_ann: Client, name: str, read: object) -> None:
     document = read(by_ann.get(f"{PAGE}{name}/").content)  # type: ignore[operator]
     assert approved.current is not None
-    assert documents.content_hash(documents.parse(document)) == approved.current.content_hash
+    assert documents.hash_content(documents.parse(document)) == approved.current.content_hash
 
 
 @pytest.mark.parametrize("address", [f"{PAGE}saga/", f"{PAGE}word/", f"{PAGE}?revision=9.9", f"{PAGE}json/?revision=x"])

@@ -281,7 +281,7 @@ def test_thousands_of_mistyped_values_are_read_at_once() -> None:
     assert len(reading.problems) == 1_500
     # If problems were read in batches of a hundred, this would take ten times as long.
     with pytest.raises(InvalidRecord) as refused:
-        documents.parse_section("contracts", [{"errors": [{"action": "nope"}] * 150}] * 10, most_problems=1_500)
+        documents.parse_section("contracts", [{"errors": [{"action": "nope"}] * 150}] * 10, max_problems=1_500)
     assert len(refused.value.problems) == 1_500
 
 

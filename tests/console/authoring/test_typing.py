@@ -7,7 +7,7 @@ from django.test import Client
 
 from registry.models import Integration, Person, Revision
 from registry.record import documents
-from registry.record.renames import Rename, renamed, suggested
+from registry.record.renames import Rename, rename_topic, suggest
 from registry.services.authoring import revisions
 from tests.console import browsing
 
@@ -86,8 +86,8 @@ TOPICS: dict[str, Any] = {
 
 
 def test_a_renamed_topic_is_renamed_wherever_it_is_used(browser: Client, draft: Revision, ann: Person) -> None:
-    assert suggested(documents.parse(TOPICS)) == (Rename("old.events", "shop.events", 4),)
-    assert suggested(renamed(documents.parse(TOPICS), "old.events", "shop.events")) == ()
+    assert suggest(documents.parse(TOPICS)) == (Rename("old.events", "shop.events", 4),)
+    assert suggest(rename_topic(documents.parse(TOPICS), "old.events", "shop.events")) == ()
     revisions.save(draft, draft.document | TOPICS, by=ann, if_match=draft.etag)
     where = f"{EDIT}/rename/"
     asked = {"old": "old.events", "new": "shop.events", "section": "ordering"}

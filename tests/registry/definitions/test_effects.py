@@ -7,7 +7,7 @@ import pytest
 
 from registry.definitions import proto, schema_effects
 from registry.definitions.effects import Effect
-from registry.definitions.proto.effects import effects
+from registry.definitions.proto.effects import list_effects
 
 OLD = """syntax = "proto3";
 service Stock {
@@ -37,7 +37,7 @@ enum State { UNKNOWN = 0; OPEN = 2; LOST = 3; }
 
 
 def test_a_changed_proto_source_tells_methods_fields_and_values() -> None:
-    assert effects(proto.parse(OLD), proto.parse(NEW)) == [
+    assert list_effects(proto.parse(OLD), proto.parse(NEW)) == [
         Effect("Stock.Old can no longer be called", True),
         Effect("Stock.Watch: server streams, now both stream", True),
         Effect("Stock.New can now be called"),
@@ -57,7 +57,7 @@ def test_a_changed_proto_source_tells_methods_fields_and_values() -> None:
 
 def test_comments_and_order_come_to_nothing() -> None:
     turned = OLD.replace("int32 count = 2; string gone = 3;", "string gone = 3; // no more\n  int32 count = 2;")
-    assert effects(proto.parse(OLD), proto.parse(turned)) == []
+    assert list_effects(proto.parse(OLD), proto.parse(turned)) == []
 
 
 # The old and new schema, the explanation, and whom the change breaks: clients that send requests, clients that read
@@ -103,15 +103,15 @@ SCHEMAS: list[tuple[Any, Any, str, str]] = [
 @pytest.mark.parametrize(("old", "new", "what", "breaks"), SCHEMAS, ids=[each[2] for each in SCHEMAS])
 def test_a_changed_schema_breaks_writers_or_readers(old: Any, new: Any, what: str, breaks: str) -> None:
     for changing in ("read", "written", "kept"):
-        found = schema_effects.effects(json.dumps(old), json.dumps(new), changing)
+        found = schema_effects.list_effects(json.dumps(old), json.dumps(new), changing)
         assert found == [Effect(what, changing in breaks.split())], changing
 
 
 def test_words_about_a_schema_and_a_reference_written_out_come_to_nothing() -> None:
     old = {"properties": {"m": {"$ref": "#/$defs/M"}}, "$defs": {"M": {"type": "string"}}}
     new = {"properties": {"m": {"type": "string", "description": "Money."}}, "title": "Order"}
-    assert schema_effects.effects(json.dumps(old), json.dumps(new), "kept") == []
-    assert schema_effects.effects("{", "{}", "kept") is None
+    assert schema_effects.list_effects(json.dumps(old), json.dumps(new), "kept") == []
+    assert schema_effects.list_effects("{", "{}", "kept") is None
 
 
 @pytest.mark.large_input
@@ -122,7 +122,7 @@ def test_schemas_that_refer_to_themselves_are_compared_in_a_second() -> None:
         doubling[f"d{n}"] = {"allOf": [following] * 2, "properties": {"a": following}}
     old = json.dumps({"$ref": "#/$defs/d0", "$defs": {**doubling, "d30": {"type": "string"}}})
     new = json.dumps({"$ref": "#/$defs/d0", "$defs": {**doubling, "d30": {"type": "integer"}}})
-    assert schema_effects.effects(old, new, "kept")
+    assert schema_effects.list_effects(old, new, "kept")
 
 
 MALFORMED = {"properties": 3, "required": 1, "type": [{}, 5], "enum": "x", "allOf": {}, "oneOf": 7, "minimum": "1",
@@ -134,4 +134,4 @@ def test_a_schema_with_flaws_is_compared_as_far_as_it_goes(name: str) -> None:
     odd = json.dumps({"properties": {"a": {name: MALFORMED[name]}}, name: MALFORMED[name], "allOf": [MALFORMED, 3]})
     sound = '{"properties": {"a": {"type": "string", "minimum": 3, "maxLength": 4, "required": ["b"]}}}'
     for pair in ((odd, sound), (sound, odd), (odd, odd)):
-        assert schema_effects.effects(*pair, "kept") is not None
+        assert schema_effects.list_effects(*pair, "kept") is not None

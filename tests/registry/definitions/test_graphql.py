@@ -21,8 +21,8 @@ type Article { id: ID!, variants(first: Int = 3): [Article!]! }
 
 def test_a_schema_says_what_can_be_asked_and_of_which_types() -> None:
     found = graphql.read(SHOP)
-    assert found.flaws == ()
-    assert [(each.kind, graphql.signature(each), each.is_deprecated) for each in found.operations] == [
+    assert found.problems == ()
+    assert [(each.kind, graphql.format_signature(each), each.is_deprecated) for each in found.operations] == [
         ("query", "article(id: ID!, region: Region): Article", False),
         ("query", "old: Int", True),
         ("mutation", "rate(id: ID!, stars: Int!): Article!", False),
@@ -43,7 +43,7 @@ def test_what_is_said_of_an_operation_and_its_variables_is_no_part_of_its_values
     schema = "type Query { stock(of: Int): Int }"
     text = f'{schema} """How many""" query Q("""the number""" $x: Int = 1) {{ stock(of: $x) }}'
     read = graphql.read(text)
-    assert read.flaws == ()
+    assert read.problems == ()
     assert (read.operations[-1].doc, read.operations[-1].arguments[0].doc) == ("How many", "the number")
 
 
@@ -75,7 +75,7 @@ def test_operations_that_are_written_out_say_what_they_take_and_ask() -> None:
     ],
 )  # fmt: skip
 def test_what_is_wrong_is_said_with_line_and_column(text: str, said: list[str]) -> None:
-    assert [str(each) for each in graphql.read(text).flaws] == said
+    assert [str(each) for each in graphql.read(text).problems] == said
 
 
 @pytest.mark.parametrize(
@@ -83,13 +83,13 @@ def test_what_is_wrong_is_said_with_line_and_column(text: str, said: list[str]) 
 )
 def test_whole_schema_has_no_problems(name: str, operations: int, types: int) -> None:
     found = graphql.read(sample(name))
-    assert (found.flaws, len(found.operations), len(found.types)) == ((), operations, types)
+    assert (found.problems, len(found.operations), len(found.types)) == ((), operations, types)
 
 
 def test_a_changed_schema_tells_what_breaks() -> None:
     old = "type Query { a(x: Int): A, b: Int } type A { id: ID!, s: S } enum S { X Y }"
     new = "type Query { a(x: Int, y: Int!): A, c: Int } type A { id: ID, s: S } enum S { X Y Z }"
-    assert graphql_effects.effects(old, new) == [
+    assert graphql_effects.list_effects(old, new) == [
         Effect("field Query.b was removed", True),
         Effect("a required argument Query.a(y:) was added", True),
         Effect("field A.id changed type from ID! to ID", True),
@@ -99,11 +99,11 @@ def test_a_changed_schema_tells_what_breaks() -> None:
 
 
 def test_the_consumers_own_queries_break_nobody() -> None:
-    assert graphql_effects.effects("query A { a } query B { b }", "query A($x: Int) { a(x: $x) }") == [
+    assert graphql_effects.list_effects("query A { a } query B { b }", "query A($x: Int) { a(x: $x) }") == [
         Effect("A: a is now A($x: Int): a"),
         Effect("the query B is no longer asked"),
     ]
-    assert graphql_effects.effects("query A { a }", "query A {") is None
+    assert graphql_effects.list_effects("query A { a }", "query A {") is None
 
 
 HOSTILE = {
@@ -134,4 +134,4 @@ HOSTILE = {
 @pytest.mark.large_input
 def test_a_hostile_source_is_done_with_in_a_second(name: str) -> None:
     found = graphql.read(HOSTILE[name])
-    assert all(len(str(each)) < 400 for each in found.flaws)
+    assert all(len(str(each)) < 400 for each in found.problems)

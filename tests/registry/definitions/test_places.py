@@ -28,7 +28,7 @@ NOW = datetime(2026, 11, 24, 14, 20, tzinfo=UTC)
 def test_a_pattern_lets_keys_through_word_by_word(pattern: str, passes: list[str], stays: list[str]) -> None:
     assert [each for each in passes if not routing.matches(pattern, each)] == []
     assert [each for each in stays if routing.matches(pattern, each)] == []
-    through, not_through = routing.examples(pattern)
+    through, not_through = routing.list_examples(pattern)
     assert all(routing.matches(pattern, each) for each in through)
     assert not any(routing.matches(pattern, each) for each in not_through)
 
@@ -56,13 +56,13 @@ def test_a_pattern_of_many_signs_is_matched_at_once() -> None:
 )
 def test_a_key_must_fit_its_exchange(kind: str, key: str | None, field: str) -> None:
     found = Definition.model_validate({"exchange": "orders", "exchange_type": kind, "routing_key": key})
-    assert [each[0] for each in routing.flaws(found)] == ([field] if field else [])
+    assert [each[0] for each in routing.find_problems(found)] == ([field] if field else [])
 
 
 def test_a_headers_exchange_needs_headers_and_knows_how_to_match() -> None:
     rows = (Header(name="region", value="eu"), Header(name="x-match", value="some"))
     found = Definition(exchange_type="headers", message_headers=rows)
-    assert [each[1] for each in routing.flaws(found)] == ["x-match is some."]
+    assert [each[1] for each in routing.find_problems(found)] == ["x-match is some."]
 
 
 @pytest.mark.parametrize(
@@ -80,8 +80,8 @@ def test_a_headers_exchange_needs_headers_and_knows_how_to_match() -> None:
     ],
 )
 def test_names_come_out_of_a_pattern(pattern: str, names: list[str]) -> None:
-    assert files.read(pattern).wrong == ()
-    assert files.examples(pattern, NOW) == names
+    assert files.read(pattern).problems == ()
+    assert files.list_examples(pattern, NOW) == names
 
 
 @pytest.mark.parametrize(
@@ -97,7 +97,7 @@ def test_names_come_out_of_a_pattern(pattern: str, names: list[str]) -> None:
     ],
 )
 def test_a_pattern_that_nobody_can_read_is_told(pattern: str, wrong: str) -> None:
-    assert [each for each, _ in files.read(pattern).wrong] == [wrong]
+    assert [each for each, _ in files.read(pattern).problems] == [wrong]
 
 
 @pytest.mark.parametrize(
@@ -128,7 +128,7 @@ def test_a_pattern_that_nobody_can_read_is_told(pattern: str, wrong: str) -> Non
 )
 def test_a_schedule_is_told_in_words_with_its_next_times(text: str, words: str, next_times: list[str]) -> None:
     found = schedules.read(text)
-    assert (found.is_understood, found.wrong, found.words) == (True, (), words)
+    assert (found.is_understood, found.problems, found.words) == (True, (), words)
     assert [f"{each:%dT%H:%M}" for each in found.after(NOW)] == next_times
     assert all(each.tzinfo is UTC for each in found.after(NOW))
 
@@ -170,7 +170,7 @@ def test_an_hour_that_comes_twice_counts_once_and_one_that_never_comes_is_made_u
     ],
 )
 def test_a_schedule_that_cannot_be_is_told(text: str, wrong: str) -> None:
-    assert [each for each, _ in schedules.read(text).wrong] == [wrong]
+    assert [each for each, _ in schedules.read(text).problems] == [wrong]
 
 
 @pytest.mark.parametrize(
@@ -234,11 +234,11 @@ WORDS = [
 def test_nothing_that_is_typed_stops_us(text: str) -> None:
     found = schedules.read(text)
     assert len(found.after(NOW)) <= 3
-    files.examples(text, NOW)
-    files.fits(
+    files.list_examples(text, NOW)
+    files.has_matching_extension(
         Definition(file_pattern=text.replace("\n", " ")[:300].strip() or None) if text.isprintable() else Definition()
     )
     for kind, key in product(("direct", "topic", "fanout", "headers", None), (text[:300],)):
         definition = Definition.model_construct(exchange_type=kind, routing_key=key)  # type: ignore[arg-type]
-        assert all(len(each) == 3 for each in routing.flaws(definition))
-        routing.examples(key)
+        assert all(len(each) == 3 for each in routing.find_problems(definition))
+        routing.list_examples(key)

@@ -6,13 +6,13 @@ from typing import Any
 import pytest
 
 from registry.definitions import bodies, examples
-from registry.definitions.properties import Row, table
+from registry.definitions.properties import Row, build_table
 from registry.record.contracts import Response
 from registry.record.events import Event
 
 
 def rows(schema: Any) -> tuple[Row, ...]:
-    return table(json.dumps(schema)).rows
+    return build_table(json.dumps(schema)).rows
 
 
 def test_properties_are_rows_with_type_range_and_meaning() -> None:
@@ -73,7 +73,7 @@ def test_a_type_that_holds_itself_ends() -> None:
     ],
 )  # fmt: skip
 def test_odd_schemas_are_shown_too(schema: Any, expected: tuple[Row, ...]) -> None:
-    assert (rows(schema) if schema != "{" else table("{").rows) == expected
+    assert (rows(schema) if schema != "{" else build_table("{").rows) == expected
 
 
 NESTED = {"$defs": {f"d{n}": {"allOf": [{"$ref": f"#/$defs/d{n + 1}"}] * 2} for n in range(40)} | {"d40": {}}}
@@ -97,7 +97,7 @@ HOSTILE = [
 @pytest.mark.large_input
 def test_a_hostile_schema_is_shown_and_exemplified_in_a_second(schema: Any) -> None:
     assert len(rows(schema)) <= 150
-    made = examples.made(Response(body_schema=json.dumps(schema)))
+    made = examples.generate(Response(body_schema=json.dumps(schema)))
     assert made is None or len(made) < 100_000
 
 
@@ -119,16 +119,16 @@ def test_a_hostile_schema_is_shown_and_exemplified_in_a_second(schema: Any) -> N
 )  # fmt: skip
 def test_an_example_that_was_made_fits_its_schema(schema: Any) -> None:
     part = Response(body_schema=json.dumps(schema))
-    made = examples.made(part)
+    made = examples.generate(part)
     assert made is not None
-    compared = bodies.compared(bodies.pair(part.model_copy(update={"body_example": made})))
+    compared = bodies.validate_example(bodies.get_body(part.model_copy(update={"body_example": made})))
     assert compared is not None
     assert compared.fits, (made, str(compared))
 
 
 def test_an_events_example_is_a_whole_envelope_around_its_data() -> None:
     event = Event(type="com.example.a.b", source="/orders", data_schema='{"properties": {"n": {"type": "integer"}}}')
-    made = json.loads(examples.made(event) or "")
+    made = json.loads(examples.generate(event) or "")
     assert (made["specversion"], made["type"], made["source"], made["data"]) == (
         "1.0",
         "com.example.a.b",
@@ -139,4 +139,4 @@ def test_an_events_example_is_a_whole_envelope_around_its_data() -> None:
 
 @pytest.mark.parametrize("text", [None, "{", '{"type": "nope"}'])
 def test_no_example_is_made_from_what_is_no_schema(text: str | None) -> None:
-    assert examples.made(Response(body_schema=text)) is None
+    assert examples.generate(Response(body_schema=text)) is None

@@ -7,7 +7,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from registry.definitions import proto
-from registry.definitions.flaws import Flawed
+from registry.definitions.flaws import ParseError
 from registry.definitions.proto import Field, Message, Method, wellknown
 from tests.registry.importers.corpus import if_public, own, sample
 
@@ -19,8 +19,8 @@ def flaws(text: str) -> list[str]:
     have either.
     """
     found = proto.read(text)
-    absent = [f"imports {each.name}" for each in proto.missing(found.file)] if found.file else []
-    return [*map(str, found.flaws), *absent]
+    absent = [f"imports {each.name}" for each in proto.list_missing_imports(found.file)] if found.file else []
+    return [*map(str, found.problems), *absent]
 
 
 def test_we_agree_with_protoc_on_the_whole_corpus(tmp_path: Path) -> None:
@@ -66,7 +66,7 @@ def test_we_agree_with_protoc_on_mutants(text: str, tmp_path: Path) -> None:
 
 @pytest.mark.parametrize("name", ["stock.proto", *if_public("proto-etcd-kv.proto", "proto-etcd-rpc.proto")])
 def test_public_sources_are_sound_but_for_files_that_are_not_here(name: str) -> None:
-    assert proto.read(sample(name)).flaws == ()
+    assert proto.read(sample(name)).problems == ()
 
 
 def test_we_read_what_protoc_reads(tmp_path: Path) -> None:
@@ -89,7 +89,7 @@ def test_we_read_what_protoc_reads(tmp_path: Path) -> None:
             for service in theirs.service
         ]
         assert [(each.name, [(field.name, field.number) for field in each.fields]) for each in ours.messages] == [
-            (each.name, [(field.name, field.number) for field in each.field]) for each in theirs.message_type
+            (each.name, [(field.name, field.number) for field in each.field]) for each in theirs.parse_message_type
         ]
         assert [(each.name, [(value.name, value.number) for value in each.values]) for each in ours.enums] == [
             (each.name, [(value.name, value.number) for value in each.value]) for each in theirs.enum_type
@@ -101,9 +101,9 @@ def test_we_know_every_file_that_protoc_brings() -> None:
     for path in (protoc.OWN_FILES / "google" / "protobuf").glob("*.proto"):
         file = proto.parse(path.read_text())
         names = {(f"{file.package}.{each.name}", False) for each in file.walk()}
-        names |= {(f"{file.package}.{each.name}", True) for each in file.all_enums()}
+        names |= {(f"{file.package}.{each.name}", True) for each in file.iter_enums()}
         brought[f"google/protobuf/{path.name}"] = names
-        assert proto.read(path.read_text()).flaws == (), path.name
+        assert proto.read(path.read_text()).problems == (), path.name
     for name, declared in wellknown.FILES.items():
         assert set(declared) == brought.pop(name), name
     # The remaining files define features for single languages, and are only used with editions.
@@ -128,7 +128,7 @@ def test_services_and_their_streams() -> None:
 def test_messages_with_odd_names_maps_oneofs_and_nesting() -> None:
     found = proto.parse(own("stock.proto"))
     assert (found.syntax, found.package) == ("proto3", "stock.v1")
-    assert [each.name for each in found.all_enums()] == ["State", "Item.Shelf.Side"]
+    assert [each.name for each in found.iter_enums()] == ["State", "Item.Shelf.Side"]
     item = found.message(".stock.v1.Item")
     assert item is not None
     assert item.fields == (
@@ -139,7 +139,7 @@ def test_messages_with_odd_names_maps_oneofs_and_nesting() -> None:
         Field("gate", "string", 9, oneof="place"),
         Field("changed_at", "google.protobuf.Timestamp", 10),
     )
-    assert [each.shown_type for each in item.fields[1:3]] == ["repeated string", "map<string, int64>"]
+    assert [each.labeled_type for each in item.fields[1:3]] == ["repeated string", "map<string, int64>"]
 
 
 def test_proto2_with_groups_and_extensions() -> None:
@@ -183,10 +183,10 @@ def test_a_comment_before_a_field_or_behind_it_says_what_it_is() -> None:
     ],
 )
 def test_what_is_no_proto_is_said_with_line_and_column(text: str, problem: str) -> None:
-    with pytest.raises(Flawed) as caught:
+    with pytest.raises(ParseError) as caught:
         proto.parse(text)
     assert str(caught.value) == problem
-    assert caught.value.flaw.fix
+    assert caught.value.problem.fix
 
 
 @pytest.mark.parametrize(
@@ -208,14 +208,14 @@ def test_what_is_no_proto_is_said_with_line_and_column(text: str, problem: str) 
     ],
 )  # fmt: skip
 def test_what_protoc_would_refuse_is_said_with_line_and_column(body: str, said: str) -> None:
-    assert [str(each) for each in proto.read(f'syntax = "proto3";\n{body}').flaws] == [said]
+    assert [str(each) for each in proto.read(f'syntax = "proto3";\n{body}').problems] == [said]
 
 
 def test_the_mend_names_a_free_number_and_the_import_that_is_missing() -> None:
     taken = 'syntax = "proto3"; message A { string a = 1; string b = 2; string c = 1; reserved 3 to 5; }'
-    assert [each.fix for each in proto.read(taken).flaws] == ["Give it a number of its own; 6 is free."]
+    assert [each.fix for each in proto.read(taken).problems] == ["Give it a number of its own; 6 is free."]
     absent = 'syntax = "proto3"; message A { google.protobuf.Duration d = 1; }'
-    assert [each.fix for each in proto.read(absent).flaws] == ['Add import "google/protobuf/duration.proto";.']
+    assert [each.fix for each in proto.read(absent).problems] == ['Add import "google/protobuf/duration.proto";.']
 
 
 HEAD = 'syntax = "proto3";'
@@ -247,7 +247,7 @@ HOSTILE = {
 @pytest.mark.large_input
 def test_a_hostile_source_is_done_with_in_a_second(name: str) -> None:
     found = proto.read(HOSTILE[name])
-    assert all(len(str(each)) < 400 for each in found.flaws)
+    assert all(len(str(each)) < 400 for each in found.problems)
 
 
 def test_the_features_of_edition_2024_are_known() -> None:
@@ -258,5 +258,5 @@ def test_the_features_of_edition_2024_are_known() -> None:
         option features.default_symbol_visibility = EXPORT_TOP_LEVEL;
         message Item { string id = 1 [features.enforce_naming_style = STYLE2024]; }
     """
-    assert proto.read(text).flaws == ()
-    assert proto.read(text.replace("STYLE_LEGACY", "STYLE_1999")).flaws
+    assert proto.read(text).problems == ()
+    assert proto.read(text.replace("STYLE_LEGACY", "STYLE_1999")).problems

@@ -17,13 +17,13 @@ def mismatch(schema: Any, example: Any) -> str:
 
 def test_what_is_hidden_is_named_by_where_it_begins() -> None:
     whole_numbers = {"additionalProperties": {"additionalProperties": {"type": "integer"}}}
-    told = partial(schemas.unquoted, hides=lambda steps: steps[-1] == "customers")
+    told = partial(schemas.describe_without_value, hides=lambda steps: steps[-1] == "customers")
     for value, said in (
         ({"customers": {"ann@example.com": "x"}}, "$.customers"),
         ({"others": {"a": "x"}}, "$.others.a"),
         ({"customers": "x"}, ""),
     ):
-        found, _ = schemas.held(json.dumps(whole_numbers), value, told=told)
+        found, _ = schemas.validate_value(json.dumps(whole_numbers), value, format_error=told)
         assert str(found) == (f"{said}: does not match “type” of the schema" if said else "")
 
 
@@ -64,7 +64,7 @@ def test_an_example_is_compared_with_its_schema(schema: Any, example: Any, said:
     ],
 )
 def test_a_flaw_of_a_schema_is_named(schema: str, said: str) -> None:
-    assert schemas.flaw(schema) == said
+    assert schemas.find_problem(schema) == said
 
 
 @pytest.mark.parametrize(
@@ -78,7 +78,7 @@ def test_a_flaw_of_a_schema_is_named(schema: str, said: str) -> None:
     ],
 )
 def test_references_to_other_documents_are_told(schema: Any, remote: list[str]) -> None:
-    assert schemas.remote_references(schema) == remote
+    assert schemas.list_remote_references(schema) == remote
 
 
 @pytest.mark.parametrize(
@@ -115,7 +115,7 @@ HOSTILE = {
 def test_a_hostile_schema_is_done_with_in_a_second(name: str) -> None:
     schema, example = HOSTILE[name]
     text = json.dumps(schema)
-    schemas.flaw(text)
+    schemas.find_problem(text)
     mismatch(schema, example)
 
 
@@ -136,7 +136,7 @@ def test_what_the_schemas_of_one_record_cost_together_is_bounded_and_does_not_de
     pairs = [(json.dumps(schema | {"title": str(each)}), json.dumps([{"x": 1}] * 40)) for each in range(60)]
 
     def compared() -> list[bool]:
-        with schemas.bounded(nodes=3_000, steps=5_000):
+        with schemas.limit_validation(nodes=3_000, steps=5_000):
             return [unchecked(*pair) for pair in pairs]
 
     first = compared()

@@ -27,10 +27,10 @@ def applied(changes: list[Change], old: DesignRecord) -> DesignRecord:
 
 def _part(part: Part, at: str, changes: dict[str, list[Change]]) -> dict[str, Any]:
     made: dict[str, Any] = {}
-    for here, name, value in pointers.fields(part, at):
+    for here, name, value in pointers.iter_fields(part, at):
         if isinstance(value, Part):
             made[name] = _part(value, here, changes)
-        elif documents.part_type(type(part).model_fields[name].annotation):
+        elif documents.get_part_type(type(part).model_fields[name].annotation):
             made[name] = _items(value, here, changes)
         elif here in changes:
             [change] = changes[here]
@@ -43,7 +43,7 @@ def _part(part: Part, at: str, changes: dict[str, list[Change]]) -> dict[str, An
 def _items(items: tuple[Part, ...], at: str, changes: dict[str, list[Change]]) -> list[Any]:
     placed: dict[int, Any] = {}
     staying = []
-    for step, each in zip(pointers.item_steps(items), items, strict=True):
+    for step, each in zip(pointers.list_item_steps(items), items, strict=True):
         own = {change.kind: change for change in changes.get(at + step, ())}
         if "removed" in own:
             continue
@@ -65,7 +65,7 @@ def _items(items: tuple[Part, ...], at: str, changes: dict[str, list[Change]]) -
 
 
 def _list_of(path: str) -> str:
-    last = pointers.steps(path)[-1]
+    last = pointers.split(path)[-1]
     return path.removesuffix(last) if last.startswith("[") else ""
 
 

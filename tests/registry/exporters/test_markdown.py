@@ -226,7 +226,7 @@ def test_a_whole_integration_comes_back_as_it_was(path: Path) -> None:
 
 @given(records())
 def test_nothing_of_any_record_is_lost_but_invisible_characters(record: DesignRecord) -> None:
-    kept = documents.parse(json.loads(characters.without(json.dumps(documents.dump(record), ensure_ascii=False))))
+    kept = documents.parse(json.loads(characters.remove_hidden(json.dumps(documents.dump(record), ensure_ascii=False))))
     found = read(markdown(kept, COVER), "a.md")
     assert found.document == documents.dump(kept)
     assert found.left_out == ()

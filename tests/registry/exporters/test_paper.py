@@ -54,7 +54,7 @@ def test_the_page_needs_nothing_else_and_names_its_content() -> None:
     record = documents.parse(SEED)
     text = paper(record, COVER)
     assert not re.search(r"<(script|link|img|iframe|object)|\bon\w+=|@import|url\(", text)
-    assert f"Content hash of this version: {documents.content_hash(record)}" in text
+    assert f"Content hash of this version: {documents.hash_content(record)}" in text
 
 
 @given(records())

@@ -15,7 +15,7 @@ from registry.untrusted import parse_untrusted
 from tests.strategies import records
 
 DEMO = Path(__file__).parents[3] / "registry" / "demo" / "integrations"
-SCHEMA = Draft202012Validator(documents.json_schema())
+SCHEMA = Draft202012Validator(documents.build_json_schema())
 
 
 @given(records())

@@ -36,7 +36,7 @@ def test_the_document_is_complete(name):
         '"orderId"',
         "\nVerified: ",
         "Approval",
-        documents.content_hash(record),
+        documents.hash_content(record),
     )
     assert [each for each in wanted if each not in text] == []
 

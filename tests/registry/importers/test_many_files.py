@@ -117,7 +117,7 @@ def test_damaged_and_oversized_archives_are_refused():
 def test_proto_files_of_one_package_become_one_valid_source():
     found = read(PROTOS)
     source = proto.read(found.document["contracts"][0]["definition"]["proto"])
-    assert source.file is not None and source.flaws == ()
+    assert source.file is not None and source.problems == ()
     assert [(each.name, len(each.options)) for each in source.file.messages] == [("Order", 1)]
     assert [each.name for each in source.file.imports] == ["money.proto"]
     entries = {each.name: each for each in found.descriptions[0].reference()}

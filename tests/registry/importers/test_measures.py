@@ -8,7 +8,7 @@ import pytest
 from registry.exporters.markdown import Cover, markdown
 from registry.importers import Imported, read
 from registry.importers.template import PAIRS, ROWS, TABLES
-from registry.quantities import Unclear
+from registry.quantities import UnclearQuantity
 from registry.record import documents
 
 from .corpus import left
@@ -135,7 +135,7 @@ HOSTILE = {
 def test_a_value_without_end_takes_no_time(kind: str) -> None:
     readers = [reads for place in (*PAIRS.values(), *ROWS.values()) for _, reads in place.values()]
     for reads in (*readers, *(reads for _, columns in TABLES.values() for reads in columns.values())):
-        with contextlib.suppress(Unclear):
+        with contextlib.suppress(UnclearQuantity):
             reads(HOSTILE[kind])
     for before in ("", "- ", "# ", "**Type:** ", "Max retries: "):
         read(f"#### Retry Policy\n\n{before}{HOSTILE[kind]}", "a.md")

@@ -76,4 +76,4 @@ def test_an_environment_without_retries_is_served_no_waits() -> None:
 
 
 def test_settings_can_be_written_canonically() -> None:
-    assert documents.canonical_bytes(compile_settings(RECORD, "production")).startswith(b'{"contracts":')
+    assert documents.to_canonical_bytes(compile_settings(RECORD, "production")).startswith(b'{"contracts":')

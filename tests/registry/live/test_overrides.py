@@ -8,7 +8,7 @@ from hypothesis import strategies as st
 
 from registry.live.document import compile_settings, served_part
 from registry.live.overrides import AGREED, FIELDS, Overridden, inside, overridden
-from registry.record.documents import canonical_bytes, parse
+from registry.record.documents import parse, to_canonical_bytes
 from registry.record.findings import InvalidRecord, Severity
 from registry.record.policy import LIVE_PARTS, Policy
 from registry.rules import check
@@ -70,7 +70,7 @@ def test_whatever_is_asked_what_is_served_is_within_the_bounds(contracts: dict[s
     untouched = {"policy": Policy()}
     assert laid.record.contracts[0].model_copy(update=untouched) == RECORD.contracts[0].model_copy(update=untouched)
     assert overridden(RECORD, "production", laid.patch) == laid
-    canonical_bytes(laid.patch)
+    to_canonical_bytes(laid.patch)
 
 
 @pytest.mark.parametrize(

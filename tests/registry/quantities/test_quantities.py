@@ -8,7 +8,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from registry.quantities import Quantity, Unclear, of_field
+from registry.quantities import Quantity, UnclearQuantity, get_quantity
 from registry.quantities.times import SECONDS
 from registry.record.monitoring import Metric
 from registry.record.policy import CircuitBreaker, RateLimit, Retry, Timeouts
@@ -20,7 +20,7 @@ PARTS = (CircuitBreaker, RateLimit, Retry, Timeouts, ServiceLevels, Topic, Metri
 
 def measure(field: str) -> Quantity:
     info = next(part.model_fields[field] for part in PARTS if field in part.model_fields)
-    found = of_field(field, info)
+    found = get_quantity(field, info)
     assert found is not None
     return found
 
@@ -95,7 +95,7 @@ def test_a_number_is_read_with_its_unit_or_not_at_all(field: str, written: str, 
     ],
 )
 def test_what_can_mean_two_is_asked_with_both(field: str, written: str, readings: tuple[str, str]) -> None:
-    with pytest.raises(Unclear) as asked:
+    with pytest.raises(UnclearQuantity) as asked:
         measure(field).read(written)
     assert all(each in f"{asked.value.message} {asked.value.fix}" for each in readings)
 
@@ -120,7 +120,7 @@ def test_a_list_is_cut_where_its_numbers_end(field: str, written: str, values: l
 
 
 def test_a_list_that_could_be_one_number_is_asked() -> None:
-    with pytest.raises(Unclear, match="200400 ms or 200, 400 ms"):
+    with pytest.raises(UnclearQuantity, match="200400 ms or 200, 400 ms"):
         measure("delays_ms").read_list("200,400")
 
 
@@ -155,7 +155,7 @@ def test_a_length_of_time_in_any_spelling_comes_back_or_is_asked(
     written = f"{number}{gap}{data.draw(st.sampled_from(UNITS[unit]))}"
     try:
         assert measure("total_ms").read(written) == total
-    except Unclear:
+    except UnclearQuantity:
         # Only a single separator before three digits is ambiguous.
         assert sum(not each.isdecimal() for each in number) == 1
         assert number[-4] in ".,"
@@ -176,11 +176,11 @@ def test_a_rate_in_any_spelling_comes_back(count: int, per: tuple[str, int], gro
 @given(st.text(st.sampled_from("0123456789.,-–'’ \u00a0kMms%/hminPTS()<>~ad"), max_size=40))
 def test_whatever_is_written_is_a_value_nothing_or_a_question(written: str) -> None:
     for field, kind in (("total_ms", int), ("requests_per_minute", int), ("partitions", int), ("threshold", str)):
-        with contextlib.suppress(Unclear):
+        with contextlib.suppress(UnclearQuantity):
             assert isinstance(measure(field).read(written), kind | None)
-    with contextlib.suppress(Unclear):
+    with contextlib.suppress(UnclearQuantity):
         assert isinstance(measure("delays_ms").read_list(written), list | None)
-    with contextlib.suppress(Unclear):
+    with contextlib.suppress(UnclearQuantity):
         assert ServiceLevels(rto=measure("rto").read(written))
 
 

@@ -8,7 +8,7 @@ import yaml
 from registry.exporters import EVIDENCE, FOR_TOOLS, Exporter
 from registry.exporters.markdown import Cover
 from registry.record import documents
-from registry.record.characters import escaped, told, visible
+from registry.record.characters import describe_hidden, escape_hidden, reveal_hidden
 from registry.rules import check
 
 TURNED = "up to \u202e0005\u202c euro"
@@ -32,10 +32,10 @@ TURNED = "up to \u202e0005\u202c euro"
     ],
 )
 def test_a_character_that_hides_or_reorders_is_named_and_shown(text: str, number: str) -> None:
-    assert number in told(text)
-    assert f"⟨{number}⟩" in visible(text)
-    assert json.loads(escaped(json.dumps(text, ensure_ascii=False))) == text
-    assert escaped(text).isascii()
+    assert number in describe_hidden(text)
+    assert f"⟨{number}⟩" in reveal_hidden(text)
+    assert json.loads(escape_hidden(json.dumps(text, ensure_ascii=False))) == text
+    assert escape_hidden(text).isascii()
 
 
 @pytest.mark.parametrize(
@@ -52,13 +52,13 @@ def test_a_character_that_hides_or_reorders_is_named_and_shown(text: str, number
     ],
 )
 def test_text_of_any_script_and_emoji_are_left_alone(text: str) -> None:
-    assert told(text) == ""
-    assert visible(text) == escaped(text) == text
+    assert describe_hidden(text) == ""
+    assert reveal_hidden(text) == escape_hidden(text) == text
 
 
 def test_a_place_is_told_by_line_and_character() -> None:
-    assert told("one\ntw\u200bo").endswith("line 2, character 3")
-    assert told("tw\u200bo").endswith("at character 3")
+    assert describe_hidden("one\ntw\u200bo").endswith("line 2, character 3")
+    assert describe_hidden("tw\u200bo").endswith("at character 3")
 
 
 RECORD = documents.parse(
@@ -85,7 +85,7 @@ def test_a_record_that_holds_them_is_read_and_cannot_be_submitted() -> None:
 def test_no_export_hides_them(exporter: Exporter) -> None:
     text = exporter.write(RECORD, Cover("A", "0.1", "", "", ""))
     assert isinstance(text, str)
-    assert visible(text) == text
+    assert reveal_hidden(text) == text
     if exporter.name in ("json", "yaml"):
         assert yaml.safe_load(text) == documents.dump(RECORD)
     elif exporter.name in ("markdown", "html"):

@@ -6,8 +6,8 @@ import pytest
 from jsonschema import Draft202012Validator
 
 from registry.record import SECTIONS, DesignRecord, documents
-from registry.record.base import in_words, seconds, unit_of
-from registry.record.documents import part_type
+from registry.record.base import format_duration, get_unit, to_seconds
+from registry.record.documents import get_part_type
 from registry.record.findings import InvalidRecord, Problem
 
 
@@ -23,26 +23,24 @@ def test_an_empty_document_is_a_record_with_everything_unstated() -> None:
 
 def test_what_is_empty_is_as_what_is_left_out() -> None:
     stated = documents.parse({"overview": {"project": "", "type": None, "purpose": " \n"}, "parties": []})
-    assert documents.content_hash(stated) == documents.content_hash(DesignRecord())
+    assert documents.hash_content(stated) == documents.hash_content(DesignRecord())
 
 
 def test_canonical_bytes_are_sorted_dense_utf8() -> None:
-    assert documents.canonical_bytes({"b": ["é", 1], "a": True}) == '{"a":true,"b":["é",1]}'.encode()
+    assert documents.to_canonical_bytes({"b": ["é", 1], "a": True}) == '{"a":true,"b":["é",1]}'.encode()
 
 
 def test_canonical_bytes_refuse_floats() -> None:
     with pytest.raises(ValueError, match="no floats"):
-        documents.canonical_bytes({"a": [1.5]})
+        documents.to_canonical_bytes({"a": [1.5]})
 
 
 def test_a_changed_section_changes_its_own_hash_and_the_whole() -> None:
     one = documents.parse({"overview": {"project": "A"}, "sla": {"rto": "PT1H"}})
     two = documents.parse({"overview": {"project": "B"}, "sla": {"rto": "PT1H"}})
-    differing = {
-        name for name in SECTIONS if documents.section_hashes(one)[name] != documents.section_hashes(two)[name]
-    }
+    differing = {name for name in SECTIONS if documents.hash_sections(one)[name] != documents.hash_sections(two)[name]}
     assert differing == {"overview"}
-    assert documents.content_hash(one) != documents.content_hash(two)
+    assert documents.hash_content(one) != documents.hash_content(two)
 
 
 def test_numbers_in_yaml_become_decimal_text() -> None:
@@ -132,7 +130,7 @@ def test_lines_of_pasted_text_end_as_on_unix() -> None:
 
 
 def test_the_published_schema_accepts_what_the_types_accept() -> None:
-    validator = Draft202012Validator(documents.json_schema())
+    validator = Draft202012Validator(documents.build_json_schema())
     document = {"overview": {"type": "synchronous"}, "contracts": [{"name": "api", "protocol": "rest"}]}
     assert list(validator.iter_errors(document)) == []
     assert [error.json_path for error in validator.iter_errors({"overview": {"type": "post"}})] == ["$.overview.type"]
@@ -144,7 +142,7 @@ def every_part() -> list[type]:
     while waiting:
         part = waiting.pop()
         found.append(part)
-        inner = (part_type(info.annotation) for info in part.model_fields.values())  # type: ignore[attr-defined]
+        inner = (get_part_type(info.annotation) for info in part.model_fields.values())  # type: ignore[attr-defined]
         waiting += [each for each in inner if each and each not in found]
     return found
 
@@ -153,7 +151,7 @@ def every_part() -> list[type]:
 def test_every_field_has_a_sentence_of_help_and_an_example(part: type) -> None:
     for name, info in part.model_fields.items():  # type: ignore[attr-defined]
         assert info.description and info.description.endswith("."), f"{part.__name__}.{name} has no help"
-        if part_type(info.annotation) is None:
+        if get_part_type(info.annotation) is None:
             assert info.examples, f"{part.__name__}.{name} has no example"
 
 
@@ -167,7 +165,7 @@ def test_every_example_is_a_value_its_own_field_accepts(part: type) -> None:
 def test_units_come_from_names() -> None:
     fields = {"read_ms": "ms", "window_seconds": "s", "failure_percent": "%", "requests_per_minute": "per minute"}
     parts = {name: info for part in every_part() for name, info in part.model_fields.items()}  # type: ignore[attr-defined]
-    assert {name: unit_of(name, parts[name]) for name in fields} == fields
+    assert {name: get_unit(name, parts[name]) for name in fields} == fields
 
 
 @pytest.mark.parametrize(
@@ -181,7 +179,7 @@ def test_units_come_from_names() -> None:
     ],
 )
 def test_durations_have_a_length_and_words(duration: str, length: int, words: str) -> None:
-    assert (seconds(duration), in_words(duration)) == (length, words)
+    assert (to_seconds(duration), format_duration(duration)) == (length, words)
 
 
 @pytest.mark.parametrize("wrong", ["", "P", "PT", "P1M", "PT1.5S", "1h", "P1DT", "-PT1S"])
@@ -191,6 +189,6 @@ def test_other_durations_are_refused(wrong: str) -> None:
 
 def test_a_float_in_a_record_never_reaches_its_hash() -> None:
     record = documents.parse({"contracts": [{"policy": {"retry": {"multiplier": 1.5}}}]})
-    assert json.loads(documents.canonical_bytes(documents.dump(record))) == {
+    assert json.loads(documents.to_canonical_bytes(documents.dump(record))) == {
         "contracts": [{"policy": {"retry": {"multiplier": "1.5"}}}]
     }

@@ -22,8 +22,8 @@ def test_every_part_is_found_again_by_its_pointer() -> None:
 
 
 def test_items_are_named_by_key_and_where_that_fails_by_place() -> None:
-    assert pointers.item_steps(RECORD.contracts) == ["[payments-api]", "[#2]", "[#3]"]
-    assert pointers.item_steps(RECORD.testing.scenarios) == ["[odd \\] title \\\\]", "[\\#2]"]
+    assert pointers.list_item_steps(RECORD.contracts) == ["[payments-api]", "[#2]", "[#3]"]
+    assert pointers.list_item_steps(RECORD.testing.scenarios) == ["[odd \\] title \\\\]", "[\\#2]"]
 
 
 def test_a_pointer_reaches_a_scalar() -> None:

@@ -34,7 +34,7 @@ def test_waits_follow_the_strategy_and_its_cap(retry: Retry, waits: tuple[int, .
 
 def test_the_longest_call_is_every_attempt_and_every_wait() -> None:
     retry = Retry(max_retries=2, strategy="explicit", delays_ms=(100, 300), attempt_timeout_ms=1_000)
-    assert retry.longest_ms() == 3_400
+    assert retry.compute_longest_ms() == 3_400
 
 
 def test_an_environment_overrides_only_what_it_states() -> None:
@@ -70,4 +70,4 @@ def test_a_row_covers_a_status_a_pair_a_range_or_a_class(row: str, covered: list
 def test_an_exact_row_goes_before_a_range() -> None:
     rows = (ErrorRow(status="5xx", action="retry_with_backoff"), ErrorRow(status="503", action="fail_fast"))
     contract = Contract(errors=rows)
-    assert [contract.error_for(status) for status in (503, 500, 404)] == [rows[1], rows[0], None]
+    assert [contract.find_error_row(status) for status in (503, 500, 404)] == [rows[1], rows[0], None]

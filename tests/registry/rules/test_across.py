@@ -10,7 +10,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from registry.record import DesignRecord, documents, pointers
-from registry.record.findings import Finding, Other, Severity
+from registry.record.findings import Finding, RelatedPlace, Severity
 from registry.rules import ACROSS, RULES, Facts, Landscape, Owner, check_across, facts, survey
 from registry.rules.across import MAX_OTHERS, MIRRORS
 from tests.strategies import records
@@ -381,5 +381,5 @@ def test_any_records_can_be_compared_and_every_finding_points_at_a_field(drawn: 
 
 def test_a_finding_without_others_is_what_it_was() -> None:
     assert Finding("a", W, "", "", "").others == ()
-    assert Other("orders-to-stock", "0.2", "in_review", "").title == "in review, 0.2 of orders-to-stock"
-    assert copy.copy(Other("a", "1.2", "approved", "")).title == "1.2 of a"
+    assert RelatedPlace("orders-to-stock", "0.2", "in_review", "").title == "in review, 0.2 of orders-to-stock"
+    assert copy.copy(RelatedPlace("a", "1.2", "approved", "")).title == "1.2 of a"

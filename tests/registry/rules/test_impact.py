@@ -5,7 +5,7 @@ two records.
 from hypothesis import given
 
 from registry.record import DesignRecord
-from registry.record.findings import Other
+from registry.record.findings import RelatedPlace
 from registry.rules import Facts, Impact, Owner, facts, impact
 from tests.registry.rules.test_across import calls, event, record, topic
 from tests.strategies import records
@@ -36,7 +36,7 @@ def test_more_retries_multiply_with_those_above() -> None:
         Impact(
             "One call that shop makes can become 6 of payments, 4 before: shop → orders → payments.",
             "worse",
-            (Other("shop", "1.0", "approved", "contracts[shop-orders]"),),
+            (RelatedPlace("shop", "1.0", "approved", "contracts[shop-orders]"),),
         )
     ]
 
