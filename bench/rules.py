@@ -173,7 +173,7 @@ def measure(size: int) -> dict[str, Any]:
     from django.test.utils import CaptureQueriesContext
 
     from registry.models import Revision
-    from registry.rules import Owner, facts, survey
+    from registry.rules import Owner, collect_facts, survey
     from registry.services.authoring import across as landscapes
 
     keys = random.Random(0).sample(range(1, size + 1), min(SAMPLE, size))  # noqa: S311
@@ -181,7 +181,7 @@ def measure(size: int) -> dict[str, Any]:
     took, sql, near, statements = [], [], [], set()
     for revision in sample:
         record = revision.record
-        own = facts(record, Owner(revision.integration.slug))
+        own = collect_facts(record, Owner(revision.integration.slug))
         if not any(each.is_call for each in own.calls):
             continue
         with CaptureQueriesContext(connection) as asked:

@@ -7,8 +7,8 @@ from typing import Any
 
 from console.changes import Cells, Marker
 from console.changes.html import plain
-from registry.diff import Change, Consequence, breaks, compare, list_not_compared, weigh
-from registry.diff.changes import fields_of
+from registry.diff import Change, Consequence, assess, breaks, compare, list_not_compared
+from registry.diff.changes import list_fields
 from registry.record import SECTIONS, DesignRecord, labels, pointers
 from registry.record.base import Part
 from registry.record.documents import dump
@@ -108,7 +108,7 @@ def compared(
     pages = max(1, -(-len(asked) // limit))
     page = min(max(page, 1), pages)
     shown = asked[(page - 1) * limit : page * limit]
-    weighed = weigh(before, after, changes)
+    weighed = assess(before, after, changes)
     told, folded = weighed[:MAX_CONSEQUENCES], weighed[MAX_CONSEQUENCES : 20 * MAX_CONSEQUENCES]
     return Comparison(
         changes=tuple(changes),
@@ -180,7 +180,7 @@ def _unchanged(path: str, changed: set[str], record: DesignRecord) -> Iterator[t
     except KeyError:
         return
     if isinstance(part, Part):
-        for field in fields_of(type(part)):
+        for field in list_fields(type(part)):
             value = getattr(part, field.name)
             if pointers.join(path, field.name) not in changed and value not in (None, ()) and not _holds_parts(value):
                 yield field.title, plain(dump(value), field.unit, field.widget)

@@ -10,10 +10,10 @@ from api.authoring import shapes
 from api.endpoints import Endpoint, said
 from api.openapi_decorators import PLACE_HELP, described, query
 from registry.models import Survey, SurveyFinding, keyset
-from registry.rules import ACROSS
+from registry.rules import CROSS_RULES
 
 FILTERS: dict[str, tuple[str, ...]] = {
-    "rule": tuple(rule.code for rule in ACROSS),
+    "rule": tuple(rule.code for rule in CROSS_RULES),
     "severity": ("warning", "hint"),
     "cursor": (),
     "size": (),

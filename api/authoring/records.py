@@ -17,7 +17,7 @@ from api.openapi_decorators import ETAG, IF_MATCH, IF_NONE_MATCH, PLACE_HELP, de
 from api.problems import Refused
 from api.query_params import Choices
 from registry import permissions, scoping
-from registry.diff import breaks, compare, weigh
+from registry.diff import assess, breaks, compare
 from registry.models import NOBODY, Integration, Review, Revision, Version, find_version, keyset
 from registry.record import DesignRecord
 from registry.record.upgrades import upgrade
@@ -406,7 +406,7 @@ def difference_shape(
     weighed = [
         {name: getattr(each, name) for name in record_shapes.Consequence.model_fields if name != "sentence"}
         | {"sentence": str(each)}
-        for each in weigh(before, after, changes)
+        for each in assess(before, after, changes)
     ]
     return record_shapes.Difference.model_validate(
         {

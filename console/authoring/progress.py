@@ -11,10 +11,10 @@ from console.authoring import saving
 from registry.models import Integration
 from registry.record import SECTIONS, DesignRecord, documents
 from registry.record.findings import Finding, Severity
-from registry.rules.completeness import TABLE
+from registry.rules.completeness import REQUIREMENTS
 from registry.services.authoring import revisions
 
-COMPLETENESS = frozenset(each.code for each in TABLE)
+COMPLETENESS = frozenset(each.code for each in REQUIREMENTS)
 _WORST_FIRST = ("problem", "error", "warning", "hint")
 _NAMES = {"problem": "value that cannot be kept", "error": "error", "warning": "warning", "hint": "suggestion"}
 _ICONS = {"problem": "error"}

@@ -8,7 +8,7 @@ from dataclasses import dataclass
 from registry.record import DesignRecord, labels, pointers
 from registry.record.base import Part
 from registry.record.documents import get_part_type
-from registry.rules import ACROSS, RULES, Rule
+from registry.rules import CROSS_RULES, RULES, Rule
 from registry.rules.across import MIRRORS
 
 _EXAMPLE = re.compile(r"(Bad|Example): (.*?)(?: (?:Good|Better): (.*?))?(?=$| Bad: )", re.DOTALL)
@@ -56,7 +56,7 @@ def guide(code: str) -> Guide:
     rule = RULES[code]
     why, middle, *rest = rule.help.split("\n\n")
     examples = tuple(_examples(middle))
-    is_across = rule in ACROSS
+    is_across = rule in CROSS_RULES
     places = tuple(place for name in rule.part.split(", ") for place in places_of(name))
     return Guide(
         rule, why, "" if examples else middle, examples, "\n\n".join(rest), places, _group(places, is_across), is_across

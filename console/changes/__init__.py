@@ -11,7 +11,7 @@ from console.changes.alignment import Budget, Run, aligned, now, was
 from console.changes.html import Room, joined, marked, plain
 from console.changes.items import is_item, item
 from registry.diff import Change
-from registry.diff.consequence import ratio
+from registry.diff.consequence import format_ratio
 
 MIN_WORDS = 3
 """Texts with fewer words are shown in full, since that is easier to read than marked words."""
@@ -59,7 +59,7 @@ class Marker:
             return self._one_sided("del", before, change)
         old, new = (plain(each, change.unit, change.widget) for each in (before, after))
         old, new = marked("del", old), marked("ins", new)
-        factor = ratio(before, after) if _is_number(before) and _is_number(after) else ""
+        factor = format_ratio(before, after) if _is_number(before) and _is_number(after) else ""
         return self._both(old, format_html('{} <span class="ratio">{}</span>', new, factor) if factor else new)
 
     def _one_sided(self, mark: str, value: Any, change: Change) -> Cells:

@@ -4,7 +4,7 @@ from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
 from typing import NamedTuple
 
-from registry.diff.matching import longest_rise
+from registry.diff.matching import find_longest_increasing
 
 MAX_EDITS = 250
 """If two anchors have more differences than this between them, that stretch counts as replaced."""
@@ -53,7 +53,7 @@ def _anchors(old: Sequence[str], new: Sequence[str]) -> Pairs:
     times, other_times = Counter(old), Counter(new)
     places = {each: place for place, each in enumerate(old) if times[each] == other_times[each] == 1}
     shared = [(places[each], place) for place, each in enumerate(new) if each in places]
-    return [shared[place] for place in longest_rise([origin for origin, _ in shared])]
+    return [shared[place] for place in find_longest_increasing([origin for origin, _ in shared])]
 
 
 def _between(old: Sequence[str], new: Sequence[str], budget: Budget) -> Pairs:

@@ -3,9 +3,9 @@
 from .breaking import breaks, is_breaking
 from .changes import Change, Kind, compare
 from .consequence import Consequence, Verdict
-from .consequences import consequences, weigh
+from .consequences import assess, describe_consequences
 from .definitions import list_not_compared
-from .worst import WorstCase, worst_case
+from .worst import WorstCase, compute_worst_case
 
 __all__ = [
     "Change",
@@ -13,11 +13,11 @@ __all__ = [
     "Kind",
     "Verdict",
     "WorstCase",
+    "assess",
     "breaks",
     "compare",
-    "consequences",
+    "compute_worst_case",
+    "describe_consequences",
     "is_breaking",
     "list_not_compared",
-    "weigh",
-    "worst_case",
 ]

@@ -4,7 +4,7 @@ import re
 from collections.abc import Iterable
 
 from .changes import Change
-from .definitions import effects
+from .definitions import list_effects
 
 _ITEM = r"\[(?:\\.|[^\]\\])*\]"
 _OPERATION = rf"contracts{_ITEM}\.operations{_ITEM}"
@@ -33,9 +33,9 @@ _BREAKING = re.compile(
 
 def breaks(change: Change) -> bool:
     """Whether the change can break systems that rely on the old value."""
-    told = effects(change)
-    if told is not None:
-        return any(each.is_breaking for each in told)
+    change_effects = list_effects(change)
+    if change_effects is not None:
+        return any(effect.is_breaking for effect in change_effects)
     if header := _HEADER.fullmatch(change.path):
         if change.kind not in ("added", "changed"):
             return False

@@ -8,10 +8,10 @@ from typing import Any, Literal
 from ..record import DesignRecord, labels, pointers
 from ..record.base import Duration, Part, get_unit
 from ..record.documents import dump
-from .code import says_the_same
-from .matching import match, moved
+from .code import is_equivalent
+from .matching import find_moved, match
 
-MAX_WEIGHED = 500_000
+MAX_ASSESSED_LENGTH = 500_000
 """The maximum total length of the changed .proto and GraphQL sources of a record whose meaning is compared, in
 characters. JSON is quick to parse and has no such limit.
 """
@@ -53,17 +53,17 @@ def compare(old: DesignRecord | None, new: DesignRecord) -> list[Change]:
 
     List items are matched by key, and those without a key or with a changed one by their content.
     """
-    return list(_within_bounds(_parts(old or DesignRecord(), new, _Place("", "", ""))))
+    return list(_apply_length_limit(_compare_parts(old or DesignRecord(), new, _Place("", "", ""))))
 
 
-def _within_bounds(changes: Iterator[Change]) -> Iterator[Change]:
-    left = MAX_WEIGHED
+def _apply_length_limit(changes: Iterator[Change]) -> Iterator[Change]:
+    remaining = MAX_ASSESSED_LENGTH
     for change in changes:
         if change.language in ("", "json") or change.kind != "changed":
             yield change
             continue
-        left -= len(str(change.before)) + len(str(change.after))
-        yield replace(change, is_weighed=left >= 0)
+        remaining -= len(str(change.before)) + len(str(change.after))
+        yield replace(change, is_weighed=remaining >= 0)
 
 
 @dataclass(frozen=True, slots=True)
@@ -71,19 +71,19 @@ class _Place:
     """The location of two compared parts: by the new names, by the old ones, and for display."""
 
     path: str
-    was: str
+    old_path: str
     label: str
 
     def field(self, name: str, title: str) -> "_Place":
         label = f"{self.label} › {title}" if self.label else title
-        return _Place(pointers.join(self.path, name), pointers.join(self.was, name), label)
+        return _Place(pointers.join(self.path, name), pointers.join(self.old_path, name), label)
 
-    def item(self, part: Part, step: str, was: str) -> "_Place":
-        return _Place(self.path + step, self.was + was, f"{self.label} › {part.item_key or step.strip('[]')}")
+    def item(self, part: Part, step: str, old_step: str) -> "_Place":
+        return _Place(self.path + step, self.old_path + old_step, f"{self.label} › {part.item_key or step.strip('[]')}")
 
-    def change(self, kind: Kind, before: Any = None, after: Any = None, **more: Any) -> Change:
-        was = "" if self.was == self.path else self.was
-        return Change(self.path, self.label, kind, dump(before), dump(after), was=was, **more)
+    def change(self, kind: Kind, before: Any = None, after: Any = None, **details: Any) -> Change:
+        old_path = "" if self.old_path == self.path else self.old_path
+        return Change(self.path, self.label, kind, dump(before), dump(after), was=old_path, **details)
 
 
 @dataclass(frozen=True, slots=True)
@@ -98,9 +98,9 @@ class FieldFacts:
 
 
 @functools.cache
-def fields_of(part: type[Part]) -> tuple[FieldFacts, ...]:
+def list_fields(part: type[Part]) -> tuple[FieldFacts, ...]:
     """Return the fields of a part, in order."""
-    found = []
+    fields = []
     for name, info in part.model_fields.items():
         extra = info.json_schema_extra if isinstance(info.json_schema_extra, dict) else {}
         widget, language = str(extra.get("widget", "")), str(extra.get("language", ""))
@@ -108,65 +108,65 @@ def fields_of(part: type[Part]) -> tuple[FieldFacts, ...]:
             widget = "choice"
         elif info.annotation == Duration | None:
             widget = "duration"
-        found.append(FieldFacts(name, info.title or labels.format_field(name), get_unit(name, info), widget, language))
-    return tuple(found)
+        fields.append(FieldFacts(name, info.title or labels.format_field(name), get_unit(name, info), widget, language))
+    return tuple(fields)
 
 
-def _parts(old: Part, new: Part, at: _Place, *, besides: str | None = None) -> Iterator[Change]:
-    for field in fields_of(type(new)):
+def _compare_parts(old: Part, new: Part, place: _Place, *, skip_field: str | None = None) -> Iterator[Change]:
+    for field in list_fields(type(new)):
         before, after = getattr(old, field.name), getattr(new, field.name)
-        if field.name == besides or before == after:
+        if field.name == skip_field or before == after:
             continue
-        here = at.field(field.name, field.title)
+        field_place = place.field(field.name, field.title)
         if isinstance(after, Part):
-            yield from _parts(before, after, here)
+            yield from _compare_parts(before, after, field_place)
         elif _holds_parts(before) or _holds_parts(after):
-            yield from _items(before, after, here)
+            yield from _compare_items(before, after, field_place)
         else:
-            widget = field.widget or _widget(before, after)
-            kind = _kind(before, after, field.language)
-            yield here.change(kind, before, after, unit=field.unit, widget=widget, language=field.language)
+            widget = field.widget or _infer_widget(before, after)
+            kind = _classify_change(before, after, field.language)
+            yield field_place.change(kind, before, after, unit=field.unit, widget=widget, language=field.language)
 
 
-def _items(old: tuple[Part, ...], new: tuple[Part, ...], at: _Place) -> Iterator[Change]:
+def _compare_items(old: tuple[Part, ...], new: tuple[Part, ...], place: _Place) -> Iterator[Change]:
     old_steps, new_steps, pairs = pointers.list_item_steps(old), pointers.list_item_steps(new), match(old, new)
-    movers = moved(pairs)
+    moved_indexes = find_moved(pairs)
     for index, part in enumerate(new):
         if index not in pairs:
-            yield at.item(part, new_steps[index], new_steps[index]).change("added", after=part, place=index + 1)
+            yield place.item(part, new_steps[index], new_steps[index]).change("added", after=part, place=index + 1)
             continue
         origin = pairs[index]
-        here, before = at.item(part, new_steps[index], old_steps[origin]), old[origin]
+        item_place, before = place.item(part, new_steps[index], old_steps[origin]), old[origin]
         is_renamed = _is_renamed(before, part)
         if is_renamed:
-            yield here.change("renamed", before.item_key, part.item_key)
-        if index in movers:
-            yield here.change("moved", origin + 1, index + 1)
-        yield from _parts(before, part, here, besides=part.KEY if is_renamed else None)
-    kept = set(pairs.values())
+            yield item_place.change("renamed", before.item_key, part.item_key)
+        if index in moved_indexes:
+            yield item_place.change("moved", origin + 1, index + 1)
+        yield from _compare_parts(before, part, item_place, skip_field=part.KEY if is_renamed else None)
+    matched = set(pairs.values())
     for index, part in enumerate(old):
-        if index not in kept:
-            label = f"{at.label} › {part.item_key or old_steps[index].strip('[]')}"
-            yield Change(at.was + old_steps[index], label, "removed", before=dump(part))
+        if index not in matched:
+            label = f"{place.label} › {part.item_key or old_steps[index].strip('[]')}"
+            yield Change(place.old_path + old_steps[index], label, "removed", before=dump(part))
 
 
 def _is_renamed(old: Part, new: Part) -> bool:
-    named = new.KEY is not None and old.item_key is not None and new.item_key is not None
-    return named and old.item_key != new.item_key
+    has_keys = new.KEY is not None and old.item_key is not None and new.item_key is not None
+    return has_keys and old.item_key != new.item_key
 
 
 def _holds_parts(value: Any) -> bool:
     return isinstance(value, tuple) and bool(value) and isinstance(value[0], Part)
 
 
-def _kind(before: Any, after: Any, language: str) -> Kind:
+def _classify_change(before: Any, after: Any, language: str) -> Kind:
     if before in (None, ()):
         return "added"
     if after in (None, ()):
         return "removed"
-    return "reformatted" if language and says_the_same(before, after, language) else "changed"
+    return "reformatted" if language and is_equivalent(before, after, language) else "changed"
 
 
-def _widget(before: Any, after: Any) -> str:
+def _infer_widget(before: Any, after: Any) -> str:
     text = after if isinstance(after, str) else before
     return "prose" if isinstance(text, str) and (" " in text or "\n" in text) else "line"

@@ -37,11 +37,11 @@ class Consequence:
         return "".join((f"{self.about}: {sentence}", f"; {self.note}" if self.note else ""))
 
 
-def ratio(was: float | None, now: float | None) -> str:
+def format_ratio(old: float | None, new: float | None) -> str:
     """Format the relative change: +50 %, −20 %, × 3."""
-    if not was or not now or NEVER in (was, now):
+    if not old or not new or NEVER in (old, new):
         return ""
-    factor, sign = now / was, "+" if now > was else "−"
+    factor, sign = new / old, "+" if new > old else "−"
     if 0.5 <= factor < 2:
         percent = abs(factor - 1) * 100
         return f"{sign}{percent:.0f} %" if percent >= 1 else f"{sign}{percent:.1g} %"
@@ -50,107 +50,113 @@ def ratio(was: float | None, now: float | None) -> str:
     return f"× {factor:,.0f}" if factor >= 10 else f"× {factor:.1f}".removesuffix(".0")
 
 
-def quantity(
+def compare_quantity(
     about: str,
     what: str,
-    was: float | None,
-    now: float | None,
+    old: float | None,
+    new: float | None,
     *,
-    show: Callable[[float], str],
+    formatter: Callable[[float], str],
     path: str,
-    more_is: Verdict = "neutral",
+    if_higher: Verdict = "neutral",
     note: str = "",
 ) -> Iterator[Consequence]:
     """Compare two numbers. None means "not stated"; NEVER is larger than all numbers and always worse."""
-    if was == now:
+    if old == new:
         return
-    before, after = (shown(each, show) for each in (was, now))
+    before, after = (format_number(value, formatter) for value in (old, new))
     verdict: Verdict = "neutral"
-    if was is not None and now is not None:
-        more_is = "worse" if NEVER in (was, now) else more_is
-        verdict = more_is if now > was else OPPOSITE[more_is]
-    yield Consequence(about, what, before, after, ratio(was, now), verdict, note, path)
+    if old is not None and new is not None:
+        if_higher = "worse" if NEVER in (old, new) else if_higher
+        verdict = if_higher if new > old else OPPOSITE[if_higher]
+    yield Consequence(about, what, before, after, format_ratio(old, new), verdict, note, path)
 
 
-def span(
+def compare_duration(
     about: str,
     what: str,
-    was: str | None,
-    now: str | None,
+    old: str | None,
+    new: str | None,
     *,
     path: str,
-    longer_is: Verdict = "neutral",
+    if_longer: Verdict = "neutral",
     note: str = "",
 ) -> Iterator[Consequence]:
     """Compare two ISO 8601 durations."""
-    lengths = (None if each is None else base.to_seconds(each) for each in (was, now))
-    return quantity(about, what, *lengths, show=_in_words, path=path, more_is=longer_is, note=note)
+    lengths = (None if duration is None else base.to_seconds(duration) for duration in (old, new))
+    return compare_quantity(about, what, *lengths, formatter=_format_seconds, path=path, if_higher=if_longer, note=note)
 
 
-def text(
-    about: str, what: str, was: str | None, now: str | None, *, path: str, note: str = ""
+def compare_text(
+    about: str, what: str, old: str | None, new: str | None, *, path: str, note: str = ""
 ) -> Iterator[Consequence]:
     """Compare two texts or names."""
-    if was != now:
-        yield Consequence(about, what, was or NOT_STATED, now or NOT_STATED, note=note, path=path)
+    if old != new:
+        yield Consequence(about, what, old or NOT_STATED, new or NOT_STATED, note=note, path=path)
 
 
-def choice(
-    about: str, what: str, was: str | bool | None, now: str | bool | None, *, path: str
+def compare_choice(
+    about: str, what: str, old: str | bool | None, new: str | bool | None, *, path: str
 ) -> Iterator[Consequence]:
     """Compare two choices or booleans."""
-    return text(about, what, *(None if each is None else said(each) for each in (was, now)), path=path)
+    return compare_text(
+        about, what, *(None if value is None else format_choice(value) for value in (old, new)), path=path
+    )
 
 
-def lists(
-    about: str, come: str, gone: str, was: Sequence[Any], now: Sequence[Any], *, path: str
+def compare_lists(
+    about: str, added_label: str, removed_label: str, before: Sequence[Any], after: Sequence[Any], *, path: str
 ) -> Iterator[Consequence]:
     """Yield the items that were added to a list or removed from it."""
-    if new := [str(each) for each in now if each not in was]:
-        yield Consequence(about, f"{come} {named(new)}", path=path)
-    if old := [str(each) for each in was if each not in now]:
-        yield Consequence(about, f"{gone} {named(old)}", path=path)
+    if added := [str(entry) for entry in after if entry not in before]:
+        yield Consequence(about, f"{added_label} {format_names(added)}", path=path)
+    if removed := [str(entry) for entry in before if entry not in after]:
+        yield Consequence(about, f"{removed_label} {format_names(removed)}", path=path)
 
 
-def shown(value: float | None, show: Callable[[float], str]) -> str:
+def format_number(value: float | None, formatter: Callable[[float], str]) -> str:
     """Format a number for display, including the cases "not stated" and "never"."""
     if value is None:
         return NOT_STATED
-    return "never" if value == NEVER else show(value)
+    return "never" if value == NEVER else formatter(value)
 
 
-def _in_words(seconds: float) -> str:
+def _format_seconds(seconds: float) -> str:
     return base.format_duration(f"PT{int(seconds)}S")
 
 
-def crossed(wrong: tuple[bool, bool], begins: str, ceases: str, path: str, about: str = "") -> Iterator[Consequence]:
+def compare_problem(
+    has_problem: tuple[bool, bool], introduced_text: str, fixed_text: str, path: str, about: str = ""
+) -> Iterator[Consequence]:
     """Yield an effect if a problem was introduced or fixed."""
-    was, now = wrong
-    if now and not was:
-        yield Consequence(about, begins, verdict="worse", path=path)
-    elif was and not now:
-        yield Consequence(about, ceases, verdict="better", path=path)
+    before, after = has_problem
+    if after and not before:
+        yield Consequence(about, introduced_text, verdict="worse", path=path)
+    elif before and not after:
+        yield Consequence(about, fixed_text, verdict="better", path=path)
 
 
-def time(ms: float) -> str:
+def format_ms(ms: float) -> str:
     """Format milliseconds for display."""
     if ms < 1_000:
         return f"{ms:g} ms"
     return f"{ms / 1_000:g} s" if ms < 120_000 else base.format_duration(f"PT{round(ms / 1_000)}S")
 
 
-def count(number: float) -> str:
+def format_integer(number: float) -> str:
     return f"{number:,}"
 
 
-def named(names: Iterable[str]) -> str:
+def format_names(names: Iterable[str]) -> str:
     """Format names as `a, b, c`. Long lists are shortened, with the number of omitted names."""
-    found = list(names)
-    more = len(found) - MAX_NAMED
-    return ", ".join(found) if more <= 1 else f"{', '.join(found[:MAX_NAMED])} and {more:,} more"
+    all_names = list(names)
+    omitted_count = len(all_names) - MAX_NAMED
+    return (
+        ", ".join(all_names) if omitted_count <= 1 else f"{', '.join(all_names[:MAX_NAMED])} and {omitted_count:,} more"
+    )
 
 
-def said(value: str | bool) -> str:
+def format_choice(value: str | bool) -> str:
     """Format a choice or boolean for display."""
     if isinstance(value, bool):
         return "yes" if value else "no"

@@ -4,20 +4,20 @@ from collections.abc import Iterable, Iterator
 
 from ..record import DesignRecord, pointers
 from .breaking import is_breaking
-from .calls import Side, of_new, of_policy
+from .calls import Side, assess_new_contract, assess_policy
 from .changes import Change, compare
-from .consequence import Consequence, named
-from .definitions import list_not_compared, of_definitions
-from .levels import of_alerts, of_levels
+from .consequence import Consequence, format_names
+from .definitions import assess_definitions, list_not_compared
+from .levels import assess_alerts, assess_levels
 from .matching import match
-from .messages import of_messages
-from .terms import of_terms
+from .messages import assess_messages
+from .terms import assess_terms
 
 
-def consequences(old: DesignRecord | None, new: DesignRecord) -> list[str]:
+def describe_consequences(old: DesignRecord | None, new: DesignRecord) -> list[str]:
     """Return the effects as short sentences, or [] if there are no important ones."""
     changes = compare(old, new)
-    sentences = [str(each) for each in weigh(old, new, changes)]
+    sentences = [str(consequence) for consequence in assess(old, new, changes)]
     if old and is_breaking(changes):
         sentences.append("Breaking: consumers of the approved version may fail.")
     elif old and any(map(list_not_compared, changes)):
@@ -25,35 +25,43 @@ def consequences(old: DesignRecord | None, new: DesignRecord) -> list[str]:
     return sentences
 
 
-def weigh(old: DesignRecord | None, new: DesignRecord, changes: Iterable[Change]) -> list[Consequence]:
+def assess(old: DesignRecord | None, new: DesignRecord, changes: Iterable[Change]) -> list[Consequence]:
     """Return the effects as numbers with a rating, contracts first. `changes` are those from `old` to `new`."""
     if old is None:
-        return list(_contracts(DesignRecord(), new))
+        return list(_assess_contracts(DesignRecord(), new))
     return [
-        *_contracts(old, new),
-        *of_definitions(changes),
-        *of_messages(old, new),
-        *of_levels(old, new),
-        *of_alerts(old, new),
+        *_assess_contracts(old, new),
+        *assess_definitions(changes),
+        *assess_messages(old, new),
+        *assess_levels(old, new),
+        *assess_alerts(old, new),
     ]
 
 
-def _contracts(old: DesignRecord, new: DesignRecord) -> Iterator[Consequence]:
+def _assess_contracts(old: DesignRecord, new: DesignRecord) -> Iterator[Consequence]:
     pairs, steps = match(old.contracts, new.contracts), pointers.list_item_steps(new.contracts)
     for index, contract in enumerate(new.contracts):
-        name, at = contract.name or "An unnamed contract", f"contracts{steps[index]}"
-        now = Side(contract, contract.policy, new.sla.latency_p99_ms)
+        name, path = contract.name or "An unnamed contract", f"contracts{steps[index]}"
+        new_side = Side(contract, contract.policy, new.sla.latency_p99_ms)
         if index not in pairs:
-            yield from of_new(now, name, at)
+            yield from assess_new_contract(new_side, name, path)
             continue
         before = old.contracts[pairs[index]]
         if before != contract or old.sla != new.sla:
-            yield from of_policy(Side(before, before.policy, old.sla.latency_p99_ms), now, name, at)
-            yield from of_terms(before, contract, name, at)
-    come = [each.name or "an unnamed contract" for index, each in enumerate(new.contracts) if index not in pairs]
-    if come and old.contracts:
-        yield Consequence("Contracts", f"now served: {named(come)}", path="contracts")
-    kept = set(pairs.values())
-    gone = [each.name or "an unnamed contract" for index, each in enumerate(old.contracts) if index not in kept]
-    if gone:
-        yield Consequence("Contracts", f"no longer served: {named(gone)}", verdict="worse", path="contracts")
+            yield from assess_policy(Side(before, before.policy, old.sla.latency_p99_ms), new_side, name, path)
+            yield from assess_terms(before, contract, name, path)
+    added = [
+        new_contract.name or "an unnamed contract"
+        for index, new_contract in enumerate(new.contracts)
+        if index not in pairs
+    ]
+    if added and old.contracts:
+        yield Consequence("Contracts", f"now served: {format_names(added)}", path="contracts")
+    matched = set(pairs.values())
+    removed = [
+        old_contract.name or "an unnamed contract"
+        for index, old_contract in enumerate(old.contracts)
+        if index not in matched
+    ]
+    if removed:
+        yield Consequence("Contracts", f"no longer served: {format_names(removed)}", verdict="worse", path="contracts")

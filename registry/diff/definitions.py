@@ -24,21 +24,21 @@ _SCHEMAS: tuple[tuple[str, schema_effects.ChangedSide], ...] = (
 """The direction of each definition: providers read requests and write responses, and events in topics are read by both
 old and new consumers.
 """
-_WORDS = {"request_schema": "request", "body_schema": "body", "data_schema": "data"}
+_FIELD_LABELS = {"request_schema": "request", "body_schema": "body", "data_schema": "data"}
 
 
-def effects(change: Change) -> list[Effect] | None:
+def list_effects(change: Change) -> list[Effect] | None:
     """Return the effects, or None if the change affects no definition or adds or removes a whole source."""
-    changing = next((changing for pattern, changing in _SCHEMAS if re.fullmatch(pattern, change.path)), None)
-    if changing == "written" and change.kind == "added":
+    side = next((schema_side for pattern, schema_side in _SCHEMAS if re.fullmatch(pattern, change.path)), None)
+    if side == "written" and change.kind == "added":
         return []
-    if changing and change.kind in ("added", "removed"):
+    if side and change.kind in ("added", "removed"):
         return [Effect(f"the schema was {change.kind}, so there is nothing to compare it with", is_compared=False)]
-    if change.kind != "changed" or not (changing or change.path.endswith((".proto", ".graphql"))):
+    if change.kind != "changed" or not (side or change.path.endswith((".proto", ".graphql"))):
         return None
     if not change.is_weighed:
         return [Effect("the changed sources of this version are too long together", is_compared=False)]
-    source_effects = _compare_sources(changing or change.language, change.before, change.after)
+    source_effects = _compare_sources(side or change.language, change.before, change.after)
     if source_effects is None:
         return [Effect("one of the two versions is not valid", is_compared=False)]
     return source_effects
@@ -57,16 +57,16 @@ def _compare_sources(kind: str, before: str, after: str) -> list[Effect] | None:
 
 def list_not_compared(change: Change) -> list[str]:
     """Return what was left out when the change was judged."""
-    return [effect.what for effect in effects(change) or () if not effect.is_compared]
+    return [effect.what for effect in list_effects(change) or () if not effect.is_compared]
 
 
-def of_definitions(changes: Iterable[Change]) -> Iterator[Consequence]:
+def assess_definitions(changes: Iterable[Change]) -> Iterator[Consequence]:
     """Yield the effects in the order of the changes. Of a long list, harmless effects are left out first."""
     for change in changes:
-        all_effects = effects(change)
+        all_effects = list_effects(change)
         if not all_effects:
             continue
-        about, where = _place(change.path)
+        about, where = _describe_place(change.path)
         for effect in _shorten(all_effects):
             what = effect.what if effect.is_compared else f"not compared: {effect.what}"
             verdict: Verdict = "worse" if effect.is_breaking else "neutral"
@@ -82,9 +82,9 @@ def _shorten(all_effects: list[Effect]) -> list[Effect]:
     return [*by_importance[: MAX_EFFECTS - 1], summary]
 
 
-def _place(path: str) -> tuple[str, str]:
+def _describe_place(path: str) -> tuple[str, str]:
     """Return the contract or event, and the definition in it: the names of its items and the body."""
     steps = pointers.split(path)
-    names = [each.strip("[]") for each in steps if each.startswith("[")]
-    words = [*names[1:], *filter(None, [_WORDS.get(steps[-1], "")])]
+    names = [step.strip("[]") for step in steps if step.startswith("[")]
+    words = [*names[1:], *filter(None, [_FIELD_LABELS.get(steps[-1], "")])]
     return names[0], " ".join(words)

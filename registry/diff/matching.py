@@ -8,11 +8,11 @@ from typing import Any, Generic, NamedTuple, TypeVar
 from ..record import pointers
 from ..record.base import Part
 
-ALIKE = 0.7
+MIN_SIMILARITY = 0.7
 """The minimum share of equal values for items with different names to be matched."""
-MIN_ALIKE = 2
+MIN_SHARED_TRAITS = 2
 """The minimum number of values both items must have, because a single equal value proves nothing."""
-COMMON = 20
+MAX_TRAIT_OCCURRENCES = 20
 """Values that occur in more items than this are ignored, because they don't distinguish items."""
 MAX_CANDIDATES = 5
 
@@ -34,25 +34,25 @@ def match(old: Sequence[Part], new: Sequence[Part]) -> dict[int, int]:
     return dict(sorted(pairs.items()))
 
 
-class Kept(NamedTuple, Generic[P]):
+class MatchedPair(NamedTuple, Generic[P]):
     """An item that is in both lists, and its step in the new one."""
 
-    was: P
+    old: P
     now: P
     step: str
 
 
-def sort_out(old: Sequence[P], new: Sequence[P]) -> tuple[list[Kept[P]], list[P], list[P]]:
+def partition(old: Sequence[P], new: Sequence[P]) -> tuple[list[MatchedPair[P]], list[P], list[P]]:
     """Return the items in both lists, those only in the new one, and those only in the old one. All empty if the lists
     are equal.
     """
     if old == new:
         return [], [], []
     pairs, steps = match(old, new), pointers.list_item_steps(new)
-    kept = [Kept(old[origin], new[index], steps[index]) for index, origin in pairs.items()]
+    matched = [MatchedPair(old[origin], new[index], steps[index]) for index, origin in pairs.items()]
     origins = set(pairs.values())
-    come = [each for index, each in enumerate(new) if index not in pairs]
-    return kept, come, [each for index, each in enumerate(old) if index not in origins]
+    added = [part for index, part in enumerate(new) if index not in pairs]
+    return matched, added, [part for index, part in enumerate(old) if index not in origins]
 
 
 def _match_the_rest(
@@ -63,9 +63,9 @@ def _match_the_rest(
     pairs: dict[int, int],
 ) -> None:
     """Match equal items first, then similar ones, then items without a name at the same position."""
-    for pairing in (_equal, _alike, _in_place):
-        found = list(pairing(old, new, old_steps, new_steps))
-        for old_step, new_step in found:
+    for pairing in (_match_equal, _match_similar, _match_by_position):
+        step_pairs = list(pairing(old, new, old_steps, new_steps))
+        for old_step, new_step in step_pairs:
             pairs[new_steps.pop(new_step)] = old_steps.pop(old_step)
 
 
@@ -73,87 +73,89 @@ Pairs = Iterator[tuple[str, str]]
 Steps = Mapping[str, int]
 
 
-def _equal(old: Sequence[Part], new: Sequence[Part], old_steps: Steps, new_steps: Steps) -> Pairs:
+def _match_equal(old: Sequence[Part], new: Sequence[Part], old_steps: Steps, new_steps: Steps) -> Pairs:
     """Match equal items that have no key. Others were already matched by key."""
-    waiting: defaultdict[Part, list[str]] = defaultdict(list)
+    unmatched_steps: defaultdict[Part, list[str]] = defaultdict(list)
     for step, index in reversed(list(old_steps.items())):
         if step.startswith("[#"):
-            waiting[old[index]].append(step)
+            unmatched_steps[old[index]].append(step)
     for step, index in new_steps.items():
-        if step.startswith("[#") and (steps := waiting.get(new[index])):
+        if step.startswith("[#") and (steps := unmatched_steps.get(new[index])):
             yield steps.pop(), step
 
 
-def _alike(old: Sequence[Part], new: Sequence[Part], old_steps: Steps, new_steps: Steps) -> Pairs:
-    said = {step: _traits(old[index]) for step, index in old_steps.items()}
-    saying: defaultdict[Trait, list[str]] = defaultdict(list)
-    for step, traits in said.items():
+def _match_similar(old: Sequence[Part], new: Sequence[Part], old_steps: Steps, new_steps: Steps) -> Pairs:
+    old_traits = {step: _collect_traits(old[index]) for step, index in old_steps.items()}
+    steps_by_trait: defaultdict[Trait, list[str]] = defaultdict(list)
+    for step, traits in old_traits.items():
         for trait in traits:
-            saying[trait].append(step)
-    found = []
+            steps_by_trait[trait].append(step)
+    candidates = []
     for step, index in new_steps.items():
-        traits = _traits(new[index])
-        telling = (saying[trait] for trait in traits if 0 < len(saying.get(trait, ())) <= COMMON)
-        shared = Counter(each for steps in telling for each in steps)
-        for candidate in sorted(shared, key=lambda each: (-shared[each], each))[:MAX_CANDIDATES]:
-            likeness = _likeness(said[candidate], traits)
-            if likeness >= ALIKE:
-                found.append((-likeness, candidate, step))
-    taken: set[str] = set()
-    for _, candidate, step in sorted(found):
+        traits = _collect_traits(new[index])
+        distinctive = (
+            steps_by_trait[trait] for trait in traits if 0 < len(steps_by_trait.get(trait, ())) <= MAX_TRAIT_OCCURRENCES
+        )
+        shared = Counter(old_step for steps in distinctive for old_step in steps)
+        for candidate in sorted(shared, key=lambda old_step: (-shared[old_step], old_step))[:MAX_CANDIDATES]:
+            similarity = _measure_similarity(old_traits[candidate], traits)
+            if similarity >= MIN_SIMILARITY:
+                candidates.append((-similarity, candidate, step))
+    used: set[str] = set()
+    for _, candidate, step in sorted(candidates):
         # Prefixes distinguish the steps of the two lists, which may be equal.
-        if f"-{candidate}" not in taken and f"+{step}" not in taken:
-            taken |= {f"-{candidate}", f"+{step}"}
+        if f"-{candidate}" not in used and f"+{step}" not in used:
+            used |= {f"-{candidate}", f"+{step}"}
             yield candidate, step
 
 
-def _in_place(old: Sequence[Part], new: Sequence[Part], old_steps: Steps, new_steps: Steps) -> Pairs:
+def _match_by_position(old: Sequence[Part], new: Sequence[Part], old_steps: Steps, new_steps: Steps) -> Pairs:
     return ((step, step) for step in old_steps if step in new_steps)
 
 
-def _likeness(one: frozenset[Trait], other: frozenset[Trait]) -> float:
-    shared = len(one & other)
-    return 2 * shared / (len(one) + len(other)) if shared >= MIN_ALIKE else 0.0
+def _measure_similarity(old: frozenset[Trait], new: frozenset[Trait]) -> float:
+    shared = len(old & new)
+    return 2 * shared / (len(old) + len(new)) if shared >= MIN_SHARED_TRAITS else 0.0
 
 
-def _traits(part: Part) -> frozenset[Trait]:
+def _collect_traits(part: Part) -> frozenset[Trait]:
     """Return the values of an item except its name, each with its path without list positions."""
-    return frozenset(_values(part, "", part.KEY))
+    return frozenset(_iter_traits(part, "", part.KEY))
 
 
-def _values(part: Part, at: str, besides: str | None) -> Iterator[Trait]:
+def _iter_traits(part: Part, path: str, skip_field: str | None) -> Iterator[Trait]:
     for name, value in part.__dict__.items():
-        if name == besides or value is None or value == ():
+        if name == skip_field or value is None or value == ():
             continue
-        here = f"{at}.{name}"
+        field_path = f"{path}.{name}"
         if isinstance(value, Part):
-            yield from _values(value, here, None)
+            yield from _iter_traits(value, field_path, None)
         elif isinstance(value, tuple) and isinstance(value[0], Part):
-            for each in value:
-                yield from _values(each, here, None)
+            for child in value:
+                yield from _iter_traits(child, field_path, None)
         else:
-            yield here, value
+            yield field_path, value
 
 
-def moved(pairs: Mapping[int, int]) -> set[int]:
+def find_moved(pairs: Mapping[int, int]) -> set[int]:
     """Return the indexes in the new list of items that moved: the smallest set that explains the new order."""
     indexes = list(pairs)
-    staying = {indexes[place] for place in longest_rise(list(pairs.values()))}
+    staying = {indexes[position] for position in find_longest_increasing(list(pairs.values()))}
     return pairs.keys() - staying
 
 
-def longest_rise(numbers: Sequence[int]) -> list[int]:
+def find_longest_increasing(numbers: Sequence[int]) -> list[int]:
     """Return the positions of a longest increasing subsequence of `numbers`."""
     ends: list[int] = []
-    at: list[int] = []
-    before: list[int] = []
-    for place, number in enumerate(numbers):
+    end_positions: list[int] = []
+    predecessors: list[int] = []
+    for position, number in enumerate(numbers):
         length = bisect_left(ends, number)
-        before.append(at[length - 1] if length else -1)
+        predecessors.append(end_positions[length - 1] if length else -1)
         ends[length : length + 1] = [number]
-        at[length : length + 1] = [place]
-    rise, place = [], at[-1] if at else -1
-    while place >= 0:
-        rise.append(place)
-        place = before[place]
-    return rise[::-1]
+        end_positions[length : length + 1] = [position]
+    positions, position = [], end_positions[-1] if end_positions else -1
+    while position >= 0:
+        positions.append(position)
+        position = predecessors[position]
+    return positions[::-1]

@@ -5,111 +5,138 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
 from ..record.contracts import Authentication, Contract, ErrorRow, Operation
-from .consequence import MAX_NAMED, Consequence, Verdict, choice, lists, named, span, text
-from .matching import sort_out
+from .consequence import (
+    MAX_NAMED,
+    Consequence,
+    Verdict,
+    compare_choice,
+    compare_duration,
+    compare_lists,
+    compare_text,
+    format_names,
+)
+from .matching import partition
 
-_CLAUSES = {
+_CONTRACT_LABELS = {
     "consumer": "caller",
     "provider": "called system",
     "idempotency_header": "header with the idempotency key",
 }
-_PROOFS = {
+_AUTHENTICATION_LABELS = {
     "header": "header with the credential",
     "token_endpoint": "tokens come from",
 }
-_SPANS = {"token_lifetime": "a token is valid for", "rotation_period": "credentials are changed every"}
+_DURATION_LABELS = {"token_lifetime": "a token is valid for", "rotation_period": "credentials are changed every"}
 
 
-def of_terms(old: Contract, new: Contract, name: str, at: str) -> Iterator[Consequence]:
+def assess_terms(old: Contract, new: Contract, name: str, path: str) -> Iterator[Consequence]:
     """Compare a contract that is in both records."""
     if old.name and new.name:
-        yield from text(name, "settings are served under a new name", old.name, new.name, path=f"{at}.name")
-    yield from choice(name, "protocol", old.protocol, new.protocol, path=f"{at}.protocol")
-    for field, what in _CLAUSES.items():
-        yield from text(name, what, getattr(old, field), getattr(new, field), path=f"{at}.{field}")
-    yield from _authentication(old.authentication, new.authentication, name, f"{at}.authentication")
-    yield from _addresses(old, new, name, f"{at}.base_urls")
-    yield from _operations(old.operations, new.operations, name, f"{at}.operations")
-    yield from _actions(old.errors, new.errors, name, f"{at}.errors")
+        yield from compare_text(name, "settings are served under a new name", old.name, new.name, path=f"{path}.name")
+    yield from compare_choice(name, "protocol", old.protocol, new.protocol, path=f"{path}.protocol")
+    for field, what in _CONTRACT_LABELS.items():
+        yield from compare_text(name, what, getattr(old, field), getattr(new, field), path=f"{path}.{field}")
+    yield from _assess_authentication(old.authentication, new.authentication, name, f"{path}.authentication")
+    yield from _assess_base_urls(old, new, name, f"{path}.base_urls")
+    yield from _assess_operations(old.operations, new.operations, name, f"{path}.operations")
+    yield from _assess_error_actions(old.errors, new.errors, name, f"{path}.errors")
 
 
-def _authentication(old: Authentication, new: Authentication, name: str, at: str) -> Iterator[Consequence]:
-    for each in choice(name, "authentication by", old.type, new.type, path=f"{at}.type"):
-        yield replace(each, verdict=_proof(old, new))
-    for field, what in _PROOFS.items():
-        yield from text(name, what, getattr(old, field), getattr(new, field), path=f"{at}.{field}")
-    must, need_not = "the credential must now allow", "the credential need no longer allow"
-    yield from lists(name, must, need_not, old.scopes, new.scopes, path=f"{at}.scopes")
-    for field, what in _SPANS.items():
-        yield from span(name, what, getattr(old, field), getattr(new, field), path=f"{at}.{field}")
+def _assess_authentication(old: Authentication, new: Authentication, name: str, path: str) -> Iterator[Consequence]:
+    for consequence in compare_choice(name, "authentication by", old.type, new.type, path=f"{path}.type"):
+        yield replace(consequence, verdict=_judge_authentication(old, new))
+    for field, what in _AUTHENTICATION_LABELS.items():
+        yield from compare_text(name, what, getattr(old, field), getattr(new, field), path=f"{path}.{field}")
+    added_label, removed_label = "the credential must now allow", "the credential need no longer allow"
+    yield from compare_lists(name, added_label, removed_label, old.scopes, new.scopes, path=f"{path}.scopes")
+    for field, what in _DURATION_LABELS.items():
+        yield from compare_duration(name, what, getattr(old, field), getattr(new, field), path=f"{path}.{field}")
 
 
-def _proof(old: Authentication, new: Authentication) -> Verdict:
+def _judge_authentication(old: Authentication, new: Authentication) -> Verdict:
     """Rate the change of the authentication: having none is always worse."""
     return "worse" if new.type == "none" else "better" if old.type == "none" else "neutral"
 
 
-def _addresses(old: Contract, new: Contract, name: str, path: str) -> Iterator[Consequence]:
-    before, after = ({each.environment: each.url for each in side.base_urls} for side in (old, new))
+def _assess_base_urls(old: Contract, new: Contract, name: str, path: str) -> Iterator[Consequence]:
+    before, after = ({base_url.environment: base_url.url for base_url in side.base_urls} for side in (old, new))
     for environment in dict.fromkeys([*before, *after]):
-        yield from text(name, f"called in {environment} at", before.get(environment), after.get(environment), path=path)
+        yield from compare_text(
+            name, f"called in {environment} at", before.get(environment), after.get(environment), path=path
+        )
 
 
-def _operations(old: Sequence[Operation], new: Sequence[Operation], name: str, path: str) -> Iterator[Consequence]:
-    kept, come, gone = sort_out(old, new)
-    if come:
-        yield Consequence(name, f"can now be called: {named(map(_call, come))}", path=path)
-    if gone:
-        yield Consequence(name, f"can no longer be called: {named(map(_call, gone))}", verdict="worse", path=path)
-    otherwise = [(_call(was), _call(now), path + step) for was, now, step in kept if _call(was) != _call(now)]
-    if len(otherwise) > MAX_NAMED:
-        before, after, _ = otherwise[0]
-        what = f"{len(otherwise):,} operations are called differently, such as"
+def _assess_operations(
+    old: Sequence[Operation], new: Sequence[Operation], name: str, path: str
+) -> Iterator[Consequence]:
+    matched, added, removed = partition(old, new)
+    if added:
+        yield Consequence(name, f"can now be called: {format_names(map(_format_call, added))}", path=path)
+    if removed:
+        yield Consequence(
+            name, f"can no longer be called: {format_names(map(_format_call, removed))}", verdict="worse", path=path
+        )
+    changed = [
+        (_format_call(old_call), _format_call(new_call), path + step)
+        for old_call, new_call, step in matched
+        if _format_call(old_call) != _format_call(new_call)
+    ]
+    if len(changed) > MAX_NAMED:
+        before, after, _ = changed[0]
+        what = f"{len(changed):,} operations are called differently, such as"
         yield Consequence(name, what, before, after, verdict="worse", path=path)
     else:
-        for before, after, at in otherwise:
-            yield Consequence(name, "called as", before, after, verdict="worse", path=at)
+        for before, after, operation_path in changed:
+            yield Consequence(name, "called as", before, after, verdict="worse", path=operation_path)
 
 
-def _call(operation: Operation) -> str:
+def _format_call(operation: Operation) -> str:
     return " ".join(filter(None, (operation.method, operation.path))) or operation.name or "an unnamed operation"
 
 
-def _actions(old: Sequence[ErrorRow], new: Sequence[ErrorRow], name: str, path: str) -> Iterator[Consequence]:
+def _assess_error_actions(
+    old: Sequence[ErrorRow], new: Sequence[ErrorRow], name: str, path: str
+) -> Iterator[Consequence]:
     """Compare the consumer's action for each status, so splitting, joining or reordering rows makes no difference."""
     if old == new:
         return
-    before, after = _by_status(old), _by_status(new)
+    before, after = _map_actions_by_status(old), _map_actions_by_status(new)
     changed: defaultdict[tuple[str, str], list[str]] = defaultdict(list)
     for status in sorted(before.keys() | after.keys()):
-        was, now = before.get(status, ""), after.get(status, "")
-        if was != now:
-            changed[was, now].append(status)
-    for (was, now), statuses in changed.items():
-        yield from choice(name, f"on {_spoken(statuses)} the consumer will", was or None, now or None, path=path)
+        old_action, new_action = before.get(status, ""), after.get(status, "")
+        if old_action != new_action:
+            changed[old_action, new_action].append(status)
+    for (old_action, new_action), statuses in changed.items():
+        yield from compare_choice(
+            name,
+            f"on {_format_statuses(statuses)} the consumer will",
+            old_action or None,
+            new_action or None,
+            path=path,
+        )
 
 
-def _by_status(rows: Sequence[ErrorRow]) -> dict[str, str]:
+def _map_actions_by_status(rows: Sequence[ErrorRow]) -> dict[str, str]:
     """Map each status in the rows to its action. Exact rows take precedence over ranges, and earlier rows over later
     ones.
     """
-    found: dict[str, str] = {}
-    for row in sorted(rows, key=lambda each: len(_statuses(each.status or "")) > 1):
-        for status in _statuses(row.status or ""):
-            found.setdefault(status, row.action or "")
-    return found
+    actions: dict[str, str] = {}
+    for row in sorted(rows, key=lambda error_row: len(_expand_statuses(error_row.status or "")) > 1):
+        for status in _expand_statuses(row.status or ""):
+            actions.setdefault(status, row.action or "")
+    return actions
 
 
-def _statuses(text: str) -> list[str]:
+def _expand_statuses(text: str) -> list[str]:
     if text.endswith("xx"):
         return [f"{text[0]}{rest:02}" for rest in range(100)]
     low, _, high = text.partition("-")
     if high and low.isdigit():
-        return [str(each) for each in range(int(low), int(high) + 1)]
-    return [each for each in text.split("/") if each]
+        return [str(status) for status in range(int(low), int(high) + 1)]
+    return [status for status in text.split("/") if status]
 
 
-def _spoken(statuses: Sequence[str]) -> str:
+def _format_statuses(statuses: Sequence[str]) -> str:
     """Format statuses as `429, 500-503, 5xx`, joining consecutive ones."""
     runs: list[list[str]] = []
     for status in statuses:
@@ -118,10 +145,10 @@ def _spoken(statuses: Sequence[str]) -> str:
             runs[-1].append(status)
         else:
             runs.append([status])
-    return named(_run(each) for each in runs)
+    return format_names(_format_run(run) for run in runs)
 
 
-def _run(run: Sequence[str]) -> str:
+def _format_run(run: Sequence[str]) -> str:
     if len(run) == 100 and run[0].endswith("00"):
         return f"{run[0][0]}xx"
     return run[0] if len(run) == 1 else f"{run[0]}–{run[-1]}"

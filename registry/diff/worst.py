@@ -15,27 +15,27 @@ class WorstCase:
     longest_ms: int | None
 
 
-def worst_case(contract: Contract, environment: str = "") -> WorstCase:
+def compute_worst_case(contract: Contract, environment: str = "") -> WorstCase:
     """Return the worst case of one call, limited by the total timeout if there is one."""
     policy = contract.policy.inside(environment)
-    return WorstCase(policy.retry.attempts, longest_ms(policy))
+    return WorstCase(policy.retry.attempts, compute_longest_ms(policy))
 
 
-def longest_ms(policy: Policy) -> int | None:
+def compute_longest_ms(policy: Policy) -> int | None:
     """Return the maximum duration of a call with all attempts and delays."""
-    times = [each for each in (policy.retry.compute_longest_ms(), policy.timeouts.total_ms) if each is not None]
+    times = [limit for limit in (policy.retry.compute_longest_ms(), policy.timeouts.total_ms) if limit is not None]
     return min(times, default=None)
 
 
-def first_failure_ms(policy: Policy) -> int | None:
+def compute_first_failure_ms(policy: Policy) -> int | None:
     """Return the maximum time until the first attempt fails."""
     timeouts, attempt = policy.timeouts, policy.retry.attempt_timeout_ms
     if attempt is None and timeouts.read_ms is not None:
         attempt = timeouts.read_ms + (timeouts.connect_ms or 0)
-    return min((each for each in (attempt, timeouts.total_ms) if each is not None), default=None)
+    return min((limit for limit in (attempt, timeouts.total_ms) if limit is not None), default=None)
 
 
-def opens_after_ms(policy: Policy, calls_per_minute: int | None) -> float | None:
+def compute_opens_after_ms(policy: Policy, calls_per_minute: int | None) -> float | None:
     """Return how long all calls must fail until the circuit breaker opens, assuming evenly distributed calls. Return
     None if too little is stated.
 

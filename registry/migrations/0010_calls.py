@@ -15,7 +15,7 @@ def index_numbers(apps: Any, schema_editor: Any) -> None:
 
     from registry.record import documents
     from registry.record.upgrades import upgrade
-    from registry.rules.facts import environments, numbers
+    from registry.rules.facts import compute_numbers, compute_overrides
 
     contracts, revisions = (apps.get_model("registry", name) for name in ("IndexedContract", "Revision"))
     columns = [each.name for each in contracts._meta.fields if each.name in NUMBERS]
@@ -24,10 +24,10 @@ def index_numbers(apps: Any, schema_editor: Any) -> None:
         record = documents.parse(upgrade(revision.document, stored_format=revision.format))
         rows = list(contracts.objects.filter(revision=revision).order_by("id"))
         for row, contract in zip(rows, record.contracts, strict=False):
-            for name, value in asdict(numbers(contract.policy)).items():
+            for name, value in asdict(compute_numbers(contract.policy)).items():
                 setattr(row, name, value)
             row.criticality = record.overview.criticality or ""
-            row.environments = environments(contract.policy)
+            row.environments = compute_overrides(contract.policy)
             row.is_compared = revision.integration.state != "retired" and revision.pk == (
                 revision.integration.in_force_id or revision.integration.current_id
             )

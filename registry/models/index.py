@@ -12,13 +12,13 @@ from django.db.models import Count, Exists, OuterRef, Q
 from django.db.models.functions import Coalesce, Upper
 
 from registry.record.findings import Severity
-from registry.rules.completeness import CALLS
+from registry.rules.completeness import CALL_PROTOCOLS
 
 from .catalog import System
 from .integrations import Integration, IntegrationQuerySet
 from .revisions import Revision
 
-_IS_CALL = Q(is_compared=True, protocol__in=CALLS)
+_IS_CALL = Q(is_compared=True, protocol__in=CALL_PROTOCOLS)
 
 
 class IndexQuerySet(models.QuerySet[Any]):

@@ -20,16 +20,17 @@ from . import (  # each import puts its rules on the list
     timeouts,
     topics,
 )
-from .across import ACROSS, Landscape, Seen, check_across, survey
-from .base import RULES, Catalog, Place, Rule, check, in_order
-from .facts import Call, Event, Facts, Numbers, Owner, Topic, facts
-from .impact import Impact, impact
+from .across import CROSS_RULES, CrossFinding, Landscape, check_across, survey
+from .base import RULES, Catalog, Place, Rule, check, sort_findings
+from .facts import Call, Event, Facts, Numbers, Owner, Topic, collect_facts
+from .impact import Impact, assess_impact
 
 __all__ = [
-    "ACROSS",
+    "CROSS_RULES",
     "RULES",
     "Call",
     "Catalog",
+    "CrossFinding",
     "Event",
     "Facts",
     "Impact",
@@ -38,14 +39,13 @@ __all__ = [
     "Owner",
     "Place",
     "Rule",
-    "Seen",
     "Topic",
+    "assess_impact",
     "check",
     "check_across",
-    "facts",
-    "impact",
-    "in_order",
-    "summary",
+    "collect_facts",
+    "count_by_severity",
+    "sort_findings",
     "survey",
 ]
 
@@ -55,7 +55,7 @@ _ = (
 )
 
 
-def summary(findings: Iterable[Finding]) -> dict[Severity, int]:
+def count_by_severity(findings: Iterable[Finding]) -> dict[Severity, int]:
     """How many there are of each severity, the worst first."""
-    severities = [each.severity for each in findings]
+    severities = [finding.severity for finding in findings]
     return {severity: severities.count(severity) for severity in Severity}

@@ -5,13 +5,13 @@ from decimal import Decimal
 from ..record.base import format_duration, to_seconds
 from ..record.findings import Severity
 from ..record.sla import ServiceLevels
-from .base import Place, Said, rule
+from .base import Place, RuleResults, rule
 
 MONTH = 30 * 86_400
 
 
 @rule("rto-breaks-availability", Severity.HINT, "One outage exceeds the monthly downtime", on=ServiceLevels)
-def rto_breaks_availability(place: Place[ServiceLevels]) -> Said:
+def check_rto_breaks_availability(place: Place[ServiceLevels]) -> RuleResults:
     """The availability limits the total downtime of a month, and the RTO limits a single outage. If one outage as long
     as the RTO uses more than the whole month's downtime, the two contradict each other.
 
@@ -22,11 +22,11 @@ def rto_breaks_availability(place: Place[ServiceLevels]) -> Said:
     rto, share = place.part.rto, place.part.availability_percent
     if rto is None or share is None:
         return
-    allowed = int(MONTH * (100 - Decimal(share)) / 100)
-    if to_seconds(rto) > allowed:
+    allowed_seconds = int(MONTH * (100 - Decimal(share)) / 100)
+    if to_seconds(rto) > allowed_seconds:
         yield (
             "rto",
             f"The integration may be down for {format_duration(rto)} at a time, but {share} % allows "
-            f"{format_duration(f'PT{allowed}S')} a month.",
+            f"{format_duration(f'PT{allowed_seconds}S')} a month.",
             "Shorten the RTO, or promise a lower availability.",
         )

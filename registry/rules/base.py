@@ -13,10 +13,10 @@ from ..record.findings import Finding, Severity
 from ..record.policy import EnvironmentPolicy, Policy
 
 P = TypeVar("P", bound=Part)
-Said = Iterator[tuple[str, str, str] | tuple[str, str, str, Severity]]
+RuleResults = Iterator[tuple[str, str, str] | tuple[str, str, str, Severity]]
 """What a rule yields: the path below the part, what is wrong, the fix; and a severity where it weighs less."""
 
-NOWHERE = Contract()
+NO_CONTRACT = Contract()
 
 
 @dataclass(frozen=True, slots=True)
@@ -38,7 +38,7 @@ class Place(Generic[P]):
     pointer: str
     record: DesignRecord
     catalog: Catalog | None = None
-    contract: Contract = NOWHERE
+    contract: Contract = NO_CONTRACT
     """The contract the part belongs to; an empty one elsewhere."""
     common: str | None = None
     """In an environment's policy: the pointer of the same part in the policy for everywhere."""
@@ -73,75 +73,79 @@ def add(rule: Rule, *parts: type[Part]) -> None:
 
 def rule(
     code: str, severity: Severity, title: str, *, on: type[P] | tuple[type[P], ...]
-) -> Callable[[Callable[[Place[P]], Said]], Callable[[Place[P]], Said]]:
+) -> Callable[[Callable[[Place[P]], RuleResults]], Callable[[Place[P]], RuleResults]]:
     """Make a function a rule on every part of a type. Its docstring is the rule's help page."""
     parts = on if isinstance(on, tuple) else (on,)
 
-    def register(check: Callable[[Place[P]], Said]) -> Callable[[Place[P]], Said]:
+    def register(check: Callable[[Place[P]], RuleResults]) -> Callable[[Place[P]], RuleResults]:
         names = ", ".join(part.__name__ for part in parts)
-        add(Rule(code, severity, title, help_of(check), names, check), *parts)
+        add(Rule(code, severity, title, extract_help(check), names, check), *parts)
         return check
 
     return register
 
 
-def help_of(check: Callable[..., Any]) -> str:
+def extract_help(check: Callable[..., Any]) -> str:
     """A rule's docstring as plain text: one line for each paragraph."""
-    written = inspect.getdoc(check) or ""
-    return "\n\n".join(" ".join(paragraph.split()) for paragraph in written.split("\n\n"))
+    docstring = inspect.getdoc(check) or ""
+    return "\n\n".join(" ".join(paragraph.split()) for paragraph in docstring.split("\n\n"))
 
 
 def check(record: DesignRecord, catalog: Catalog | None = None) -> list[Finding]:
     """Everything the rules say about a record, in the document's order."""
-    found: dict[Finding, Finding | None] = {}
+    twins: dict[Finding, Finding | None] = {}
     with limit_validation():
-        for place in places(record, catalog):
-            for each in _BY_PART.get(type(place.part), ()):
-                for said in each.check(place):
-                    twin = None if place.common is None else _finding(each, place.common, said)
-                    found[_finding(each, place.pointer, said)] = twin
+        for place in iter_places(record, catalog):
+            for part_rule in _BY_PART.get(type(place.part), ()):
+                for outcome in part_rule.check(place):
+                    twin = None if place.common is None else _build_finding(part_rule, place.common, outcome)
+                    twins[_build_finding(part_rule, place.pointer, outcome)] = twin
     # What holds everywhere is not said again for each environment.
-    return in_order(record, (finding for finding, twin in found.items() if twin not in found))
+    return sort_findings(record, (finding for finding, twin in twins.items() if twin not in twins))
 
 
-def in_order(record: DesignRecord, findings: Iterable[Finding]) -> list[Finding]:
+def sort_findings(record: DesignRecord, findings: Iterable[Finding]) -> list[Finding]:
     """Findings in the order of the fields they are about."""
     position = _Positions(record)
     return sorted(findings, key=lambda finding: position(finding.path))
 
 
-def _finding(rule: Rule, pointer: str, said: tuple[Any, ...]) -> Finding:
-    severity = said[3] if len(said) == 4 else rule.severity
-    return Finding(rule.code, severity, pointers.join(pointer, said[0]) if said[0] else pointer, said[1], said[2])
+def _build_finding(rule: Rule, pointer: str, outcome: tuple[Any, ...]) -> Finding:
+    severity = outcome[3] if len(outcome) == 4 else rule.severity
+    return Finding(
+        rule.code, severity, pointers.join(pointer, outcome[0]) if outcome[0] else pointer, outcome[1], outcome[2]
+    )
 
 
-def places(record: DesignRecord, catalog: Catalog | None = None) -> Iterator[Place[Part]]:
+def iter_places(record: DesignRecord, catalog: Catalog | None = None) -> Iterator[Place[Part]]:
     """Every part of a record. A policy comes once as written and once more for each environment that differs."""
-    contract, skipped = NOWHERE, None
+    contract, skipped = NO_CONTRACT, None
     for pointer, part in pointers.walk(record):
         if isinstance(part, Contract):
             contract = part
         elif not pointer.startswith("contracts["):
-            contract = NOWHERE
+            contract = NO_CONTRACT
         if skipped is not None and pointer.startswith(skipped):
             continue
         yield Place(part, pointer, record, catalog, contract)
         if isinstance(part, EnvironmentPolicy):
             skipped = pointer + "."
         elif isinstance(part, Policy):
-            yield from _in_environments(Place(part, pointer, record, catalog, contract))
+            yield from _iter_environment_places(Place(part, pointer, record, catalog, contract))
 
 
-def _in_environments(place: Place[Policy]) -> Iterator[Place[Part]]:
+def _iter_environment_places(place: Place[Policy]) -> Iterator[Place[Part]]:
     policy, seen = place.part, set()
-    for step, each in zip(pointers.list_item_steps(policy.environments), policy.environments, strict=True):
-        if each.environment is None or each.environment in seen:
+    for step, overrides in zip(pointers.list_item_steps(policy.environments), policy.environments, strict=True):
+        if overrides.environment is None or overrides.environment in seen:
             continue
-        seen.add(each.environment)
+        seen.add(overrides.environment)
         root = f"{place.pointer}.environments{step}"
-        for pointer, part in pointers.walk(policy.inside(each.environment)):
-            here, common = (pointers.join(at, pointer) if pointer else at for at in (root, place.pointer))
-            yield Place(part, here, place.record, place.catalog, place.contract, common)
+        for pointer, part in pointers.walk(policy.inside(overrides.environment)):
+            part_pointer, common = (
+                pointers.join(prefix, pointer) if pointer else prefix for prefix in (root, place.pointer)
+            )
+            yield Place(part, part_pointer, place.record, place.catalog, place.contract, common)
 
 
 class _Positions:
@@ -153,20 +157,20 @@ class _Positions:
 
     def __call__(self, path: str) -> tuple[int, ...]:
         value: Any = self._record
-        at, position = "", []
+        pointer, position = "", []
         for step in pointers.split(path):
             if step.startswith("["):
-                index = self._steps(at, value)[step]
+                index = self._index_steps(pointer, value)[step]
                 value = value[index]
-                at += step
+                pointer += step
             else:
                 index = list(type(value).model_fields).index(step)
                 value = getattr(value, step)
-                at = pointers.join(at, step)
+                pointer = pointers.join(pointer, step)
             position.append(index)
         return tuple(position)
 
-    def _steps(self, at: str, items: tuple[Any, ...]) -> dict[str, int]:
-        if at not in self._items:
-            self._items[at] = {step: index for index, step in enumerate(pointers.list_item_steps(items))}
-        return self._items[at]
+    def _index_steps(self, pointer: str, items: tuple[Any, ...]) -> dict[str, int]:
+        if pointer not in self._items:
+            self._items[pointer] = {step: index for index, step in enumerate(pointers.list_item_steps(items))}
+        return self._items[pointer]

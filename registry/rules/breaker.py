@@ -4,14 +4,14 @@ from decimal import Decimal
 
 from ..record.findings import Severity
 from ..record.policy import CircuitBreaker, Policy
-from .base import Place, Said, rule
+from .base import Place, RuleResults, rule
 
-USUAL_MINIMUM = 100
+DEFAULT_MINIMUM_CALLS = 100
 """What resilience4j and .NET take where the design says nothing."""
 
 
 @rule("breaker-never-opens", Severity.ERROR, "The breaker can never open", on=CircuitBreaker)
-def never_opens(place: Place[CircuitBreaker]) -> Said:
+def check_never_opens(place: Place[CircuitBreaker]) -> RuleResults:
     """A circuit breaker only opens if its window contains the minimum number of calls. With less traffic it stays
     closed, even if every call fails.
 
@@ -28,16 +28,16 @@ def never_opens(place: Place[CircuitBreaker]) -> Said:
             "minimum_calls",
             f"{expected:,} calls a minute put {calls:,} in a window of {breaker.window_seconds:,} s; "
             f"the breaker needs {breaker.minimum_calls:,}.",
-            _reach(calls),
+            _suggest_minimum(calls),
         )
 
 
-def _reach(calls: int) -> str:
+def _suggest_minimum(calls: int) -> str:
     return f"Use {calls // 2} or a longer window." if calls >= 4 else "Use a longer window and a lower minimum."
 
 
 @rule("breaker-minimum-missing", Severity.WARNING, "No minimum number of calls", on=CircuitBreaker)
-def minimum_missing(place: Place[CircuitBreaker]) -> Said:
+def check_minimum_missing(place: Place[CircuitBreaker]) -> RuleResults:
     """If the minimum number of calls is not stated, common libraries use 100. With little traffic, the breaker then
     never opens.
 
@@ -48,7 +48,7 @@ def minimum_missing(place: Place[CircuitBreaker]) -> Said:
     breaker, expected = place.part, place.contract.expected_requests_per_minute
     if breaker.failure_percent is None or breaker.minimum_calls is not None:
         return
-    message = f"No minimum is stated; common libraries then wait for {USUAL_MINIMUM} calls."
+    message = f"No minimum is stated; common libraries then wait for {DEFAULT_MINIMUM_CALLS} calls."
     fix = "State it: about half the calls expected in one window."
     if expected is not None and breaker.window_seconds is not None:
         calls = expected * breaker.window_seconds // 60
@@ -58,7 +58,7 @@ def minimum_missing(place: Place[CircuitBreaker]) -> Said:
 
 
 @rule("breaker-hair-trigger", Severity.ERROR, "One failure opens the breaker", on=CircuitBreaker)
-def hair_trigger(place: Place[CircuitBreaker]) -> Said:
+def check_hair_trigger(place: Place[CircuitBreaker]) -> RuleResults:
     """With a minimum of 1, a single failed call opens the breaker when there is little traffic. The .NET resilience
     library refuses a minimum below 2: a service doesn't start with it, and a running service keeps its old settings and
     ignores later changes.
@@ -72,7 +72,7 @@ def hair_trigger(place: Place[CircuitBreaker]) -> Said:
 
 
 @rule("breaker-all-must-fail", Severity.WARNING, "The breaker opens only when everything fails", on=CircuitBreaker)
-def all_must_fail(place: Place[CircuitBreaker]) -> Said:
+def check_all_must_fail(place: Place[CircuitBreaker]) -> RuleResults:
     """At 100 percent, one successful call in the window keeps the breaker closed. Providers rarely fail completely:
     health checks and cached responses still succeed.
 
@@ -85,7 +85,7 @@ def all_must_fail(place: Place[CircuitBreaker]) -> Said:
 
 
 @rule("breaker-alert-never", Severity.HINT, "The alert waits longer than the breaker is open", on=CircuitBreaker)
-def alert_never(place: Place[CircuitBreaker]) -> Said:
+def check_alert_never(place: Place[CircuitBreaker]) -> RuleResults:
     """After the open duration, the breaker lets a trial call through and is half open. The registry's alert counts
     that as open. An alert of your own on a library's state “open” never fires if it waits longer than that.
 
@@ -93,17 +93,17 @@ def alert_never(place: Place[CircuitBreaker]) -> Said:
 
     If you only use the generated alerts, no change is needed. Otherwise, alert after less than the open duration.
     """
-    opened, alert = place.part.open_seconds, place.part.alert_after_seconds
-    if opened is not None and alert is not None and alert > opened:
+    open_seconds, alert_seconds = place.part.open_seconds, place.part.alert_after_seconds
+    if open_seconds is not None and alert_seconds is not None and alert_seconds > open_seconds:
         yield (
             "alert_after_seconds",
-            f"The alert waits for {alert:,} s, but the breaker is open for {opened:,} s at a time.",
-            f"For alerts of your own, use {opened:,} s or less.",
+            f"The alert waits for {alert_seconds:,} s, but the breaker is open for {open_seconds:,} s at a time.",
+            f"For alerts of your own, use {open_seconds:,} s or less.",
         )
 
 
 @rule("breaker-window-short", Severity.ERROR, "The window is shorter than two attempts", on=Policy)
-def window_short(place: Place[Policy]) -> Said:
+def check_window_short(place: Place[Policy]) -> RuleResults:
     """Calls are counted when they end. If the window is shorter than two timeouts, slow failures are never counted
     together. The .NET resilience library refuses a window shorter than twice the attempt timeout: a service doesn't
     start with it, and a running service keeps its old settings and ignores later changes.
@@ -122,7 +122,7 @@ def window_short(place: Place[Policy]) -> Said:
 
 
 @rule("breaker-one-call", Severity.HINT, "A single call can open the breaker", on=Policy)
-def one_call(place: Place[Policy]) -> Said:
+def check_one_call(place: Place[Policy]) -> RuleResults:
     """The breaker counts every attempt. If one call makes as many attempts as the breaker's minimum, a single failing
     call stops all other calls too.
 
@@ -140,7 +140,7 @@ def one_call(place: Place[Policy]) -> Said:
 
 
 @rule("breaker-below-normal", Severity.WARNING, "The breaker opens at a normal error rate", on=CircuitBreaker)
-def below_normal(place: Place[CircuitBreaker]) -> Said:
+def check_below_normal(place: Place[CircuitBreaker]) -> RuleResults:
     """The service levels state how many calls may fail on a normal day. A breaker that opens at that rate stops all
     calls because of failures that both sides accepted.
 
@@ -148,10 +148,10 @@ def below_normal(place: Place[CircuitBreaker]) -> Said:
 
     Set the threshold well above the error rate, or promise a lower error rate.
     """
-    opens, normal = place.part.failure_percent, place.record.sla.error_rate_percent
-    if opens is not None and normal is not None and opens <= Decimal(normal):
+    threshold, normal = place.part.failure_percent, place.record.sla.error_rate_percent
+    if threshold is not None and normal is not None and threshold <= Decimal(normal):
         yield (
             "failure_percent",
-            f"The breaker opens at {opens} % of failures, but {normal} % may fail by the service levels.",
+            f"The breaker opens at {threshold} % of failures, but {normal} % may fail by the service levels.",
             f"Use much more than {normal} %, or promise a lower error rate.",
         )

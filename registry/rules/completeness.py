@@ -20,21 +20,21 @@ from ..record.saga import SagaStep
 from ..record.sla import ServiceLevels
 from ..record.testing import Pact, Scenario, Testing
 from ..record.topics import Topic
-from .base import Place, Rule, Said, add, rule
+from .base import Place, Rule, RuleResults, add, rule
 
 CRITICALITIES = ("critical", "high", "medium", "low")
 TYPES = {"synchronous": "S", "asynchronous": "A", "bidirectional": "B", "file_based": "F"}
-CALLS = ("rest", "grpc", "graphql")
+CALL_PROTOCOLS = ("rest", "grpc", "graphql")
 """Protocols with a call and an answer, which need all four policies."""
 _SEVERITIES = {"E": Severity.ERROR, "W": Severity.WARNING, "H": Severity.HINT}
 
 
-def _always(place: Place[Part]) -> bool:
+def _applies_always(place: Place[Part]) -> bool:
     return True
 
 
 @dataclass(frozen=True, slots=True)
-class Needed:
+class Requirement:
     """One line of the table: which fields, for which types, and how bad their absence is by criticality."""
 
     code: str
@@ -45,16 +45,16 @@ class Needed:
     levels: str
     """E error, W warning, H hint, - nothing: for critical, high, medium, low."""
     why: str
-    only: Callable[[Place[Part]], bool] = _always
+    only: Callable[[Place[Part]], bool] = _applies_always
     """Where it applies; the function's docstring says so on the help page."""
 
 
 def _is_call(place: Place[Part]) -> bool:
     """contracts over REST, gRPC or GraphQL"""
-    return place.contract.protocol in CALLS
+    return place.contract.protocol in CALL_PROTOCOLS
 
 
-def _over_http(place: Place[Part]) -> bool:
+def _is_http(place: Place[Part]) -> bool:
     return place.contract.protocol in ("rest", "graphql")
 
 
@@ -68,22 +68,22 @@ def _has_secret(place: Place[Part]) -> bool:
     return place.contract.authentication.type not in (None, "none")
 
 
-def _retries(place: Place[Part]) -> bool:
+def _is_retried(place: Place[Part]) -> bool:
     """calls that are retried"""
     return isinstance(place.part, Retry) and bool(place.part.max_retries) and _is_call(place)
 
 
-def _retries_over_http(place: Place[Part]) -> bool:
+def _is_retried_over_http(place: Place[Part]) -> bool:
     """calls over HTTP that are retried"""
-    return _retries(place) and _over_http(place)
+    return _is_retried(place) and _is_http(place)
 
 
-def _of_protocol(*protocols: str) -> Callable[[Place[Part]], bool]:
-    def speaks(place: Place[Part]) -> bool:
+def _build_protocol_filter(*protocols: str) -> Callable[[Place[Part]], bool]:
+    def has_protocol(place: Place[Part]) -> bool:
         return place.contract.protocol in protocols
 
-    speaks.__doc__ = f"contracts over {' or '.join(map(labels.format_choice, protocols))}"
-    return speaks
+    has_protocol.__doc__ = f"contracts over {' or '.join(map(labels.format_choice, protocols))}"
+    return has_protocol
 
 
 def _takes_no_dead_letters(place: Place[Part]) -> bool:
@@ -102,17 +102,17 @@ def _deduplicates(place: Place[Part]) -> bool:
     return isinstance(place.part, Deduplication) and place.part.strategy not in (None, "none")
 
 
-def _alerts(place: Place[Part]) -> bool:
+def _has_alert(place: Place[Part]) -> bool:
     """metrics with an alert"""
     return isinstance(place.part, Metric) and place.part.condition is not None
 
 
-def _is_followed(place: Place[Part]) -> bool:
+def _needs_tracing(place: Place[Part]) -> bool:
     """critical and high integrations, and others with tracing"""
     return place.record.overview.criticality in CRITICALITIES[:2] or bool(place.record.monitoring.tracing.headers)
 
 
-def _beyond_sockets(place: Place[Part]) -> bool:
+def _uses_more_than_websocket(place: Place[Part]) -> bool:
     """integrations that use more than a WebSocket"""
     protocols = {contract.protocol for contract in place.record.contracts}
     return protocols != {"websocket"} or bool(place.record.topics or place.record.events)
@@ -121,190 +121,192 @@ def _beyond_sockets(place: Place[Part]) -> bool:
 # One line of the table stays one line.
 # ruff: noqa: E501
 # fmt: off
-TABLE = (
+REQUIREMENTS = (
     # code                       part            fields                                          types   critical..low
-    Needed("type-missing",       Overview,       ("type",),                                      "SABF", "EEEE",
+    Requirement("type-missing",       Overview,       ("type",),                                      "SABF", "EEEE",
            "The type determines what else is required: calls need timeouts and retries, events need topics and ordering."),
-    Needed("criticality-missing", Overview,      ("criticality",),                               "SABF", "EEEE",
+    Requirement("criticality-missing", Overview,      ("criticality",),                               "SABF", "EEEE",
            "Criticality determines how complete the record must be. Until it is chosen, only the fields that every integration needs are required."),
-    Needed("purpose-missing",    Overview,       ("purpose",),                                   "SABF", "EEEE",
+    Requirement("purpose-missing",    Overview,       ("purpose",),                                   "SABF", "EEEE",
            "Reviewers need to know the business purpose to judge the design."),
-    Needed("project-missing",    Overview,       ("project",),                                   "SABF", "WHHH",
+    Requirement("project-missing",    Overview,       ("project",),                                   "SABF", "WHHH",
            "The project shows who is responsible and whom to ask."),
-    Needed("impact-missing",     Overview,       ("impact_if_down",),                            "SABF", "EEWH",
+    Requirement("impact-missing",     Overview,       ("impact_if_down",),                            "SABF", "EEWH",
            "People on call use this to decide whether to act at night. State what stops working, for whom, and what it costs per hour."),
-    Needed("rto-missing",        ServiceLevels,  ("rto",),                                       "SABF", "EEWH",
+    Requirement("rto-missing",        ServiceLevels,  ("rto",),                                       "SABF", "EEWH",
            "Recovery can only be planned and checked if the acceptable downtime is known."),
-    Needed("rpo-missing",        ServiceLevels,  ("rpo",),                                       "SABF", "EEWH",
+    Requirement("rpo-missing",        ServiceLevels,  ("rpo",),                                       "SABF", "EEWH",
            "The acceptable data loss determines how long messages are kept and how often they are replicated."),
-    Needed("availability-missing", ServiceLevels, ("availability_percent",),                     "SABF", "EWH-",
+    Requirement("availability-missing", ServiceLevels, ("availability_percent",),                     "SABF", "EWH-",
            "99.9 percent allows 43 minutes of downtime a month, 99.99 percent only four. Alerts and staffing depend on this number."),
-    Needed("latency-target-missing", ServiceLevels, ("latency_p99_ms",),                         "SAB",  "EWH-",
+    Requirement("latency-target-missing", ServiceLevels, ("latency_p99_ms",),                         "SAB",  "EWH-",
            "Timeouts and latency alerts depend on the promised latency."),
-    Needed("error-target-missing", ServiceLevels, ("error_rate_percent",),                       "SABF", "WWH-",
+    Requirement("error-target-missing", ServiceLevels, ("error_rate_percent",),                       "SABF", "WWH-",
            "Error alerts and circuit breakers need a threshold above the normal error rate."),
-    Needed("support-hours-missing", ServiceLevels, ("support_hours",),                           "SABF", "EWH-",
+    Requirement("support-hours-missing", ServiceLevels, ("support_hours",),                           "SABF", "EWH-",
            "An alert outside support hours may go unanswered. State when someone responds."),
-    Needed("party-incomplete",   Party,          ("role", "system", "team"),                     "SABF", "EEEE",
+    Requirement("party-incomplete",   Party,          ("role", "system", "team"),                     "SABF", "EEEE",
            "Each party signs this record. Its role, system and team determine who signs."),
-    Needed("contact-missing",    Party,          ("contact",),                                   "SABF", "EEWW",
+    Requirement("contact-missing",    Party,          ("contact",),                                   "SABF", "EEWW",
            "If the integration fails, the other side must know whom to contact."),
-    Needed("contract-missing",   DesignRecord,   ("contracts",),                                 "SBF",  "EEEE",
+    Requirement("contract-missing",   DesignRecord,   ("contracts",),                                 "SBF",  "EEEE",
            "Calls and files need a contract with the operations and settings. Without one, services get no live settings."),
-    Needed("events-missing",     DesignRecord,   ("events",),                                    "AB",   "EEWW",
-           "An asynchronous integration consists of its events. Consumers can't be written for events that are not described.", _beyond_sockets),
-    Needed("topics-missing",     DesignRecord,   ("topics",),                                    "AB",   "EEEE",
-           "Events travel on a topic or queue. Its name, readers, retention and dead-letter destination are part of the agreement.", _beyond_sockets),
-    Needed("ordering-missing",   DesignRecord,   ("ordering",),                                  "AB",   "EEWW",
-           "Consumers often assume an order. State strict, best effort or none for each topic.", _beyond_sockets),
-    Needed("deduplication-missing", Deduplication, ("strategy",),                                "AB",   "EEEW",
+    Requirement("events-missing",     DesignRecord,   ("events",),                                    "AB",   "EEWW",
+           "An asynchronous integration consists of its events. Consumers can't be written for events that are not described.", _uses_more_than_websocket),
+    Requirement("topics-missing",     DesignRecord,   ("topics",),                                    "AB",   "EEEE",
+           "Events travel on a topic or queue. Its name, readers, retention and dead-letter destination are part of the agreement.", _uses_more_than_websocket),
+    Requirement("ordering-missing",   DesignRecord,   ("ordering",),                                  "AB",   "EEWW",
+           "Consumers often assume an order. State strict, best effort or none for each topic.", _uses_more_than_websocket),
+    Requirement("deduplication-missing", Deduplication, ("strategy",),                                "AB",   "EEEW",
            "Brokers deliver at least once, so a message may arrive twice. State how duplicates are recognized."),
-    Needed("deduplication-incomplete", Deduplication, ("store", "window"),                       "SABF", "EEWH",
+    Requirement("deduplication-incomplete", Deduplication, ("store", "window"),                       "SABF", "EEWH",
            "Processed ids are stored for a limited time. Later duplicates are processed again.", _deduplicates),
-    Needed("consistency-missing", Consistency,   ("model",),                                     "AB",   "EWHH",
+    Requirement("consistency-missing", Consistency,   ("model",),                                     "AB",   "EWHH",
            "Until an event is processed, the data of both systems differs. Consumers need to know whether this affects them."),
-    Needed("contract-incomplete", Contract,      ("name", "protocol", "consumer", "provider"),   "SABF", "EEEE",
+    Requirement("contract-incomplete", Contract,      ("name", "protocol", "consumer", "provider"),   "SABF", "EEEE",
            "The consumer gets live settings under the contract's name. All four fields are required."),
-    Needed("idempotency-unstated", Contract,     ("idempotent",),                                "SABF", "EEWH",
+    Requirement("idempotency-unstated", Contract,     ("idempotent",),                                "SABF", "EEWH",
            "A call can only be retried safely if repeating it has no second effect."),
-    Needed("authentication-missing", Authentication, ("type",),                                  "SABF", "EEEW",
+    Requirement("authentication-missing", Authentication, ("type",),                                  "SABF", "EEEW",
            "Consumers need to know how to authenticate. If no authentication is needed, choose none."),
-    Needed("token-endpoint-missing", Authentication, ("token_endpoint",),                        "SABF", "EEEE",
+    Requirement("token-endpoint-missing", Authentication, ("token_endpoint",),                        "SABF", "EEEE",
            "OAuth 2 client credentials are exchanged for a token at an endpoint. Its address is required to get a token.", _has_token_endpoint),
-    Needed("rotation-missing",   Authentication, ("rotation_period", "rotation_process"),        "SABF", "EWHH",
+    Requirement("rotation-missing",   Authentication, ("rotation_period", "rotation_process"),        "SABF", "EWHH",
            "Without planned rotation, replacing leaked credentials causes an outage.", _has_secret),
-    Needed("base-url-missing",   Contract,       ("base_urls",),                                 "SABF", "EEWW",
-           "The consumer must know where to call in each environment.", _of_protocol("rest", "graphql", "grpc", "websocket")),
-    Needed("error-table-missing", Contract,      ("errors",),                                    "SABF", "EEWW",
+    Requirement("base-url-missing",   Contract,       ("base_urls",),                                 "SABF", "EEWW",
+           "The consumer must know where to call in each environment.", _build_protocol_filter("rest", "graphql", "grpc", "websocket")),
+    Requirement("error-table-missing", Contract,      ("errors",),                                    "SABF", "EEWW",
            "Consumers handle errors as this table says. Without it, every team handles a 409 differently.", _is_call),
-    Needed("load-unstated",      Contract,       ("expected_requests_per_minute",),              "SABF", "WWHH",
+    Requirement("load-unstated",      Contract,       ("expected_requests_per_minute",),              "SABF", "WWHH",
            "Circuit breakers and rate limits are checked against the expected traffic: a breaker that needs 100 calls in 10 seconds never opens at 60 calls a minute.", _is_call),
-    Needed("operations-missing", Contract,       ("operations",),                                "SABF", "EEWW",
-           "A REST contract needs operations that describe what can be called.", _of_protocol("rest")),
-    Needed("operation-incomplete", Operation,    ("name", "method", "path"),                     "SABF", "EEEE",
-           "An operation is called by its method and path. Its name is used in tests and diagrams.", _of_protocol("rest")),
-    Needed("proto-missing",      Definition,     ("proto",),                                     "SABF", "EEWW",
-           "gRPC clients are generated from the .proto source.", _of_protocol("grpc")),
-    Needed("graphql-missing",    Definition,     ("graphql",),                                   "SABF", "EEWW",
-           "GraphQL consumers depend on the exact types and queries they use.", _of_protocol("graphql")),
-    Needed("frames-missing",     Definition,     ("frames",),                                    "SABF", "EEWW",
-           "A WebSocket has no methods, so the contract consists of the frames that each side may send.", _of_protocol("websocket")),
-    Needed("amqp-incomplete",    Definition,     ("exchange", "routing_key"),                    "SABF", "EEWW",
-           "A queue only receives messages that are published to its exchange with a matching routing key.", _of_protocol("amqp")),
-    Needed("file-incomplete",    Definition,     ("file_pattern", "file_format", "location", "schedule"), "SABF", "EEEW",
-           "Consumers need to know the name, location and format of the file, and when to expect it.", _of_protocol("file")),
-    Needed("retry-missing",      Retry,          ("max_retries", "attempt_timeout_ms"),          "SABF", "EEEW",
+    Requirement("operations-missing", Contract,       ("operations",),                                "SABF", "EEWW",
+           "A REST contract needs operations that describe what can be called.", _build_protocol_filter("rest")),
+    Requirement("operation-incomplete", Operation,    ("name", "method", "path"),                     "SABF", "EEEE",
+           "An operation is called by its method and path. Its name is used in tests and diagrams.", _build_protocol_filter("rest")),
+    Requirement("proto-missing",      Definition,     ("proto",),                                     "SABF", "EEWW",
+           "gRPC clients are generated from the .proto source.", _build_protocol_filter("grpc")),
+    Requirement("graphql-missing",    Definition,     ("graphql",),                                   "SABF", "EEWW",
+           "GraphQL consumers depend on the exact types and queries they use.", _build_protocol_filter("graphql")),
+    Requirement("frames-missing",     Definition,     ("frames",),                                    "SABF", "EEWW",
+           "A WebSocket has no methods, so the contract consists of the frames that each side may send.", _build_protocol_filter("websocket")),
+    Requirement("amqp-incomplete",    Definition,     ("exchange", "routing_key"),                    "SABF", "EEWW",
+           "A queue only receives messages that are published to its exchange with a matching routing key.", _build_protocol_filter("amqp")),
+    Requirement("file-incomplete",    Definition,     ("file_pattern", "file_format", "location", "schedule"), "SABF", "EEEW",
+           "Consumers need to know the name, location and format of the file, and when to expect it.", _build_protocol_filter("file")),
+    Requirement("retry-missing",      Retry,          ("max_retries", "attempt_timeout_ms"),          "SABF", "EEEW",
            "The defaults of libraries range from no retries to three. Without a stated policy, services behave differently.", _is_call),
-    Needed("retry-incomplete",   Retry,          ("retry_on_network_errors", "strategy", "jitter"), "SABF", "EEWW",
-           "A retry policy also states what is retried and how long to wait.", _retries),
-    Needed("retry-statuses-missing", Retry,      ("retry_on_statuses",),                         "SABF", "EEWW",
-           "For HTTP, a retry policy needs the statuses that are retried. Without them, every library uses its own defaults.", _retries_over_http),
-    Needed("breaker-missing",    CircuitBreaker, ("failure_percent", "window_seconds", "open_seconds", "half_open_calls"), "SABF", "EEEW",
+    Requirement("retry-incomplete",   Retry,          ("retry_on_network_errors", "strategy", "jitter"), "SABF", "EEWW",
+           "A retry policy also states what is retried and how long to wait.", _is_retried),
+    Requirement("retry-statuses-missing", Retry,      ("retry_on_statuses",),                         "SABF", "EEWW",
+           "For HTTP, a retry policy needs the statuses that are retried. Without them, every library uses its own defaults.", _is_retried_over_http),
+    Requirement("breaker-missing",    CircuitBreaker, ("failure_percent", "window_seconds", "open_seconds", "half_open_calls"), "SABF", "EEEW",
            "When the provider is down, a circuit breaker stops calls to it, so that consumers don't wait and the provider can recover.", _is_call),
-    Needed("breaker-alert-missing", CircuitBreaker, ("alert_after_seconds",),                    "SABF", "EWHH",
+    Requirement("breaker-alert-missing", CircuitBreaker, ("alert_after_seconds",),                    "SABF", "EWHH",
            "An open breaker means the integration is down for its users. State how soon someone is alerted.", _is_call),
-    Needed("rate-limit-missing", RateLimit,      ("requests_per_minute", "requests_per_minute_action"), "SABF", "EEEW",
+    Requirement("rate-limit-missing", RateLimit,      ("requests_per_minute", "requests_per_minute_action"), "SABF", "EEEW",
            "Without a limit, one faulty consumer can cause an outage for all.", _is_call),
-    Needed("limits-incomplete",  RateLimit,      ("burst_per_second", "burst_action", "daily_quota", "daily_action"), "SABF", "WHHH",
+    Requirement("limits-incomplete",  RateLimit,      ("burst_per_second", "burst_action", "daily_quota", "daily_action"), "SABF", "WHHH",
            "A limit per minute alone allows the whole minute's calls in one second.", _is_call),
-    Needed("timeouts-missing",   Timeouts,       ("connect_ms", "read_ms", "total_ms"),          "SABF", "EEEW",
+    Requirement("timeouts-missing",   Timeouts,       ("connect_ms", "read_ms", "total_ms"),          "SABF", "EEEW",
            "Without timeouts, a slow provider blocks its consumers too. Many clients have no timeout by default.", _is_call),
-    Needed("event-incomplete",   Event,          ("name", "type", "source", "published_by"),     "SABF", "EEEE",
+    Requirement("event-incomplete",   Event,          ("name", "type", "source", "published_by"),     "SABF", "EEEE",
            "CloudEvents requires a type and a source. Consumers subscribe by them."),
-    Needed("event-consumers-missing", Event,     ("consumed_by",),                               "SABF", "WWHH",
+    Requirement("event-consumers-missing", Event,     ("consumed_by",),                               "SABF", "WWHH",
            "Before you change an event, you need to know who consumes it."),
-    Needed("event-schema-missing", Event,        ("data_schema",),                               "SABF", "EEWH",
+    Requirement("event-schema-missing", Event,        ("data_schema",),                               "SABF", "EEWH",
            "Without a schema, consumers only notice changed fields in production."),
-    Needed("event-example-missing", Event,       ("example",),                                   "SABF", "EEWH",
+    Requirement("event-example-missing", Event,       ("example",),                                   "SABF", "EEWH",
            "A complete example is easier to understand than a schema. The registry checks it against the schema."),
-    Needed("topic-incomplete",   Topic,          ("name", "kind", "producer"),                   "SABF", "EEEE",
+    Requirement("topic-incomplete",   Topic,          ("name", "kind", "producer"),                   "SABF", "EEEE",
            "A topic needs a name, a kind (which decides whether one or all consumers get a message) and a producer."),
-    Needed("retention-missing",  Topic,          ("retention",),                                 "SABF", "EEWW",
+    Requirement("retention-missing",  Topic,          ("retention",),                                 "SABF", "EEWW",
            "Messages kept for one day can't be replayed after a long weekend. Deduplication and recovery depend on it."),
-    Needed("readers-missing",    Topic,          ("consumer_groups",),                           "SABF", "EEWH",
+    Requirement("readers-missing",    Topic,          ("consumer_groups",),                           "SABF", "EEWH",
            "Lag is measured and messages are redriven per consumer group.", _takes_no_dead_letters),
-    Needed("partitions-missing", Topic,          ("partitions",),                                "SABF", "EEWH",
+    Requirement("partitions-missing", Topic,          ("partitions",),                                "SABF", "EEWH",
            "The number of partitions limits how many consumers can work in parallel. Adding partitions later breaks the order of messages with the same key.", _is_partitioned),
-    Needed("dead-letter-missing", Topic,         ("dead_letter",),                               "SABF", "EEWW",
+    Requirement("dead-letter-missing", Topic,         ("dead_letter",),                               "SABF", "EEWW",
            "Without a dead-letter destination, a message that can't be processed blocks its partition or is lost.", _takes_no_dead_letters),
-    Needed("broker-unstated",    Topic,          ("broker",),                                    "SABF", "WWHH",
+    Requirement("broker-unstated",    Topic,          ("broker",),                                    "SABF", "WWHH",
            "To show and redrive dead letters, the registry needs the broker's name."),
-    Needed("ordering-incomplete", Ordering,      ("topic", "guarantee"),                         "SABF", "EEEE",
+    Requirement("ordering-incomplete", Ordering,      ("topic", "guarantee"),                         "SABF", "EEEE",
            "Each row states the ordering of one topic: strict, best effort or none."),
-    Needed("compensation-missing", SagaStep,     ("compensation",),                              "SABF", "EEWW",
+    Requirement("compensation-missing", SagaStep,     ("compensation",),                              "SABF", "EEWW",
            "When a later step fails, this one has to be undone. If nothing has to be undone, write “none needed”."),
-    Needed("step-incomplete",    SagaStep,       ("name", "service", "action"),                  "SABF", "EEEE",
+    Requirement("step-incomplete",    SagaStep,       ("name", "service", "action"),                  "SABF", "EEEE",
            "Each step needs a name, a service and an action. The diagram shows them."),
-    Needed("pact-missing",       Pact,           ("broker_url", "consumer", "provider"),         "SB",   "WWHH",
+    Requirement("pact-missing",       Pact,           ("broker_url", "consumer", "provider"),         "SB",   "WWHH",
            "With contract tests, a provider notices before a deployment that a change would break a consumer."),
-    Needed("test-environments-missing", Testing, ("environments",),                              "SABF", "EWHH",
+    Requirement("test-environments-missing", Testing, ("environments",),                              "SABF", "EWHH",
            "State where the design is tested and what starts the tests."),
-    Needed("scenarios-missing",  Testing,        ("scenarios",),                                 "SABF", "EEWH",
+    Requirement("scenarios-missing",  Testing,        ("scenarios",),                                 "SABF", "EEWH",
            "Scenarios state the expected result for success and for failures."),
-    Needed("scenario-incomplete", Scenario,      ("kind", "expected"),                           "SABF", "EEWW",
+    Requirement("scenario-incomplete", Scenario,      ("kind", "expected"),                           "SABF", "EEWW",
            "Without an expected result, a scenario can't be tested."),
-    Needed("scenario-unverified", Scenario,      ("how_verified",),                              "SABF", "WHHH",
+    Requirement("scenario-unverified", Scenario,      ("how_verified",),                              "SABF", "WHHH",
            "State how this is verified: by which tests, where and how often."),
-    Needed("metrics-missing",    Monitoring,     ("metrics",),                                   "SABF", "EEWH",
+    Requirement("metrics-missing",    Monitoring,     ("metrics",),                                   "SABF", "EEWH",
            "Without metrics, customers notice problems first."),
-    Needed("metric-incomplete",  Metric,         ("name", "type"),                               "SABF", "EEEE",
+    Requirement("metric-incomplete",  Metric,         ("name", "type"),                               "SABF", "EEEE",
            "The name identifies the metric, and its type determines how it is read."),
-    Needed("alert-incomplete",   Metric,         ("threshold", "lasting", "severity"),           "SABF", "EEWW",
-           "An alert needs a threshold, how long it must be exceeded, and a severity, which determines who is notified.", _alerts),
-    Needed("tracing-missing",    Tracing,        ("headers",),                                   "SABF", "EWHH",
+    Requirement("alert-incomplete",   Metric,         ("threshold", "lasting", "severity"),           "SABF", "EEWW",
+           "An alert needs a threshold, how long it must be exceeded, and a severity, which determines who is notified.", _has_alert),
+    Requirement("tracing-missing",    Tracing,        ("headers",),                                   "SABF", "EWHH",
            "To trace a request across both systems, both must forward the same header."),
-    Needed("sampling-missing",   Tracing,        ("sampling",),                                  "SABF", "WWHH",
-           "The sampling rate determines how likely it is that a failed call was traced.", _is_followed),
-    Needed("dashboard-missing",  Tracing,        ("tool", "dashboard_url"),                      "SABF", "WHHH",
-           "People on call need a dashboard to open first.", _is_followed),
-    Needed("alert-routes-missing", Monitoring,   ("alert_routes",),                              "SABF", "EEWH",
+    Requirement("sampling-missing",   Tracing,        ("sampling",),                                  "SABF", "WWHH",
+           "The sampling rate determines how likely it is that a failed call was traced.", _needs_tracing),
+    Requirement("dashboard-missing",  Tracing,        ("tool", "dashboard_url"),                      "SABF", "WHHH",
+           "People on call need a dashboard to open first.", _needs_tracing),
+    Requirement("alert-routes-missing", Monitoring,   ("alert_routes",),                              "SABF", "EEWH",
            "An alert needs a recipient."),
-    Needed("alert-route-incomplete", AlertRoute, ("condition", "channel", "target"),             "SABF", "EEEE",
+    Requirement("alert-route-incomplete", AlertRoute, ("condition", "channel", "target"),             "SABF", "EEEE",
            "An alert route needs a condition, a channel and a recipient."),
-    Needed("escalation-missing", AlertRoute,     ("escalation",),                                "SABF", "EWHH",
+    Requirement("escalation-missing", AlertRoute,     ("escalation",),                                "SABF", "EWHH",
            "The first person may not respond. State who is next and after what time."),
 )
 # fmt: on
 
 
-def level(needed: Needed, record: DesignRecord) -> Severity | None:
+def get_severity(requirement: Requirement, record: DesignRecord) -> Severity | None:
     """How bad it is that this record lacks it. While type or criticality are open, only what every record needs counts."""
     kind, criticality = record.overview.type, record.overview.criticality
-    if (TYPES[kind] not in needed.types) if kind else (needed.types != "SABF"):
+    if (TYPES[kind] not in requirement.types) if kind else (requirement.types != "SABF"):
         return None
-    return _SEVERITIES.get(needed.levels[CRITICALITIES.index(criticality or "low")])
+    return _SEVERITIES.get(requirement.levels[CRITICALITIES.index(criticality or "low")])
 
 
-def _missing(needed: Needed, place: Place[Part]) -> Said:
-    severity = level(needed, place.record)
-    if severity is None or not needed.only(place):
+def _check_requirement(requirement: Requirement, place: Place[Part]) -> RuleResults:
+    severity = get_severity(requirement, place.record)
+    if severity is None or not requirement.only(place):
         return
-    for name in needed.fields:
+    for name in requirement.fields:
         if _is_absent(getattr(place.part, name)):
-            yield name, _absence(needed.part, name), _mend(needed.part, name), severity
+            yield name, _describe_absence(requirement.part, name), _suggest_fix(requirement.part, name), severity
 
 
 def _is_absent(value: object) -> bool:
     return value is None or value == ()
 
 
-def _absence(part: type[Part], name: str) -> str:
+def _describe_absence(part: type[Part], name: str) -> str:
     is_list = part.model_fields[name].default == ()
-    return f"Nothing is listed under {_title(part, name)}." if is_list else f"{_title(part, name)} is not stated."
+    return (
+        f"Nothing is listed under {_get_title(part, name)}." if is_list else f"{_get_title(part, name)} is not stated."
+    )
 
 
-def _title(part: type[Part], name: str) -> str:
+def _get_title(part: type[Part], name: str) -> str:
     return part.model_fields[name].title or labels.format_field(name)
 
 
-def _mend(part: type[Part], name: str) -> str:
+def _suggest_fix(part: type[Part], name: str) -> str:
     info = part.model_fields[name]
     help_text = (info.description or "").strip()
     example = (info.examples or [None])[0]
-    return help_text if example is None else f"{help_text} For example: {_shown(example)}."
+    return help_text if example is None else f"{help_text} For example: {_format_example(example)}."
 
 
-def _shown(example: object) -> str:
+def _format_example(example: object) -> str:
     match example:
         case bool():
             return "yes" if example else "no"
@@ -314,28 +316,43 @@ def _shown(example: object) -> str:
             return str(example).rstrip(".")
 
 
-def _help(needed: Needed) -> str:
-    words = {"E": "an error", "W": "a warning", "H": "a suggestion", "-": "allowed"}
-    levels = ", ".join(f"{words[letter]} for {name}" for name, letter in zip(CRITICALITIES, needed.levels, strict=True))
-    types = [labels.format_choice(name).lower() for name, letter in TYPES.items() if letter in needed.types]
-    asked = "every type of integration" if needed.types == "SABF" else f"integrations that are {' or '.join(types)}"
-    where = f", only for {needed.only.__doc__}" if needed.only.__doc__ else ""
-    fields = " ".join(f"{_title(needed.part, name)}: {_mend(needed.part, name)}" for name in needed.fields)
-    return f"{needed.why}\n\nApplies to {asked}{where}. Leaving it out is {levels} integrations.\n\n{fields}"
+def _build_help(requirement: Requirement) -> str:
+    level_names = {"E": "an error", "W": "a warning", "H": "a suggestion", "-": "allowed"}
+    levels = ", ".join(
+        f"{level_names[letter]} for {name}" for name, letter in zip(CRITICALITIES, requirement.levels, strict=True)
+    )
+    types = [labels.format_choice(name).lower() for name, letter in TYPES.items() if letter in requirement.types]
+    scope = (
+        "every type of integration" if requirement.types == "SABF" else f"integrations that are {' or '.join(types)}"
+    )
+    condition = f", only for {requirement.only.__doc__}" if requirement.only.__doc__ else ""
+    fields = " ".join(
+        f"{_get_title(requirement.part, name)}: {_suggest_fix(requirement.part, name)}" for name in requirement.fields
+    )
+    return f"{requirement.why}\n\nApplies to {scope}{condition}. Leaving it out is {levels} integrations.\n\n{fields}"
 
 
-for _needed in TABLE:
-    _worst = min((_SEVERITIES[each] for each in _needed.levels if each in _SEVERITIES), key=list(Severity).index)
-    _names = " and ".join(_title(_needed.part, name).lower() for name in _needed.fields[:2])
-    _title_of = f"{_needed.part.TITLE}: {_names if len(_needed.fields) < 3 else 'something'} missing"
+for _requirement in REQUIREMENTS:
+    _worst = min(
+        (_SEVERITIES[letter] for letter in _requirement.levels if letter in _SEVERITIES), key=list(Severity).index
+    )
+    _names = " and ".join(_get_title(_requirement.part, name).lower() for name in _requirement.fields[:2])
+    _rule_title = f"{_requirement.part.TITLE}: {_names if len(_requirement.fields) < 3 else 'something'} missing"
     add(
-        Rule(_needed.code, _worst, _title_of, _help(_needed), _needed.part.__name__, partial(_missing, _needed)),
-        _needed.part,
+        Rule(
+            _requirement.code,
+            _worst,
+            _rule_title,
+            _build_help(_requirement),
+            _requirement.part.__name__,
+            partial(_check_requirement, _requirement),
+        ),
+        _requirement.part,
     )
 
 
 @rule("side-missing", Severity.ERROR, "Consumer or provider missing", on=DesignRecord)
-def side_missing(place: Place[DesignRecord]) -> Said:
+def check_side_missing(place: Place[DesignRecord]) -> RuleResults:
     """An integration has a consumer and a provider, and the team leads of both sign its design record.
 
     Bad: one party, order-service, as consumer. Good: order-service as consumer and payment-service as provider.

@@ -8,8 +8,8 @@ from ..record import DesignRecord, labels, pointers
 from ..record.base import format_duration, to_seconds
 from ..record.contracts import HTTP, Authentication, Contract, ErrorRow, Operation
 from ..record.findings import Severity
-from .base import Place, Said, rule
-from .retry import ASK_FOR_RETRY, UNSAFE_METHODS, listing
+from .base import Place, RuleResults, rule
+from .retry import ASK_FOR_RETRY, UNSAFE_METHODS, join_with_and
 
 DAY = 86_400
 YEAR = 366 * DAY
@@ -18,7 +18,7 @@ RETRYABLE = (401, 408, 409, 423, 425, 429)
 
 
 @rule("protocol-unfit", Severity.WARNING, "The protocol does not fit the type", on=Contract)
-def protocol_unfit(place: Place[Contract]) -> Said:
+def check_protocol_mismatch(place: Place[Contract]) -> RuleResults:
     """The type of the integration determines which fields are required. If the type is wrong, the wrong fields are
     checked.
 
@@ -27,13 +27,13 @@ def protocol_unfit(place: Place[Contract]) -> Said:
     Correct the type or the protocol.
     """
     kind, protocol = place.record.overview.type, place.part.protocol
-    unfit = {"synchronous": ("amqp", "file"), "asynchronous": ("file",), "file_based": ("amqp",)}
-    if kind is not None and protocol in unfit.get(kind, ()):
+    mismatches = {"synchronous": ("amqp", "file"), "asynchronous": ("file",), "file_based": ("amqp",)}
+    if kind is not None and protocol in mismatches.get(kind, ()):
         yield "protocol", f"The integration is {kind}, but the protocol is {protocol}.", "Correct one of the two."
 
 
 @rule("file-contract-missing", Severity.WARNING, "File-based without a file contract", on=DesignRecord)
-def file_contract_missing(place: Place[DesignRecord]) -> Said:
+def check_file_contract_missing(place: Place[DesignRecord]) -> RuleResults:
     """A file-based integration needs a contract with the protocol “file”, which states the file name pattern, format,
     location and schedule.
 
@@ -52,7 +52,7 @@ def file_contract_missing(place: Place[DesignRecord]) -> Said:
 
 
 @rule("same-system-twice", Severity.ERROR, "A system that calls itself", on=Contract)
-def same_system_twice(place: Place[Contract]) -> Said:
+def check_same_system_twice(place: Place[Contract]) -> RuleResults:
     """A contract is between two systems. If both are the same, no one signs for the other side.
 
     Bad: consumer order-service, provider order-service. Good: consumer order-service, provider payment-service.
@@ -65,7 +65,7 @@ def same_system_twice(place: Place[Contract]) -> Said:
 
 
 @rule("idempotency-header-twice", Severity.WARNING, "Two names for the idempotency header", on=Contract)
-def idempotency_header_twice(place: Place[Contract]) -> Said:
+def check_idempotency_header_twice(place: Place[Contract]) -> RuleResults:
     """The idempotency key is sent in one header. If the contract says Idempotency-Key and an operation says
     X-Idempotency-Key, the provider doesn't find the key, and every retry can cause a second payment.
 
@@ -73,33 +73,37 @@ def idempotency_header_twice(place: Place[Contract]) -> Said:
 
     Use one name. Idempotency-Key is the name in the IETF draft.
     """
-    stated = place.part.idempotency_header
-    if stated is None:
+    contract_header = place.part.idempotency_header
+    if contract_header is None:
         return
-    for name in dict.fromkeys(_idempotency_headers(place.part)):
-        if name.lower() != stated.lower():
-            yield "idempotency_header", f"The contract says {stated}, an operation says {name}.", "Use one name."
+    for name in dict.fromkeys(_iter_idempotency_headers(place.part)):
+        if name.lower() != contract_header.lower():
+            yield (
+                "idempotency_header",
+                f"The contract says {contract_header}, an operation says {name}.",
+                "Use one name.",
+            )
 
 
 @rule("idempotency-header-unstated", Severity.WARNING, "An idempotency header only in the operations", on=Contract)
-def idempotency_header_unstated(place: Place[Contract]) -> Said:
+def check_idempotency_header_unstated(place: Place[Contract]) -> RuleResults:
     """Libraries read the header's name from the contract. If only an operation names it, they don't send it.
 
     Bad: X-Idempotency-Key among an operation's headers, nothing in the contract. Good: the contract names it too.
 
     Name the header in the contract.
     """
-    names = list(dict.fromkeys(_idempotency_headers(place.part)))
+    names = list(dict.fromkeys(_iter_idempotency_headers(place.part)))
     if names and place.part.idempotency_header is None:
         yield (
             "idempotency_header",
-            f"An operation sends {listing(names)}, but the contract names no idempotency header.",
+            f"An operation sends {join_with_and(names)}, but the contract names no idempotency header.",
             f"State {names[0]}.",
         )
 
 
 @rule("idempotency-header-unsent", Severity.WARNING, "A write does not send the idempotency key", on=Contract)
-def idempotency_header_unsent(place: Place[Contract]) -> Said:
+def check_idempotency_header_unsent(place: Place[Contract]) -> RuleResults:
     """The idempotency key only protects calls that contain it. If an operation lists its headers without this one,
     consumers will call it without a key.
 
@@ -107,15 +111,19 @@ def idempotency_header_unsent(place: Place[Contract]) -> Said:
 
     Add the header to the operation.
     """
-    stated = place.part.idempotency_header
-    for operation in place.part.operations if stated is not None else ():
+    contract_header = place.part.idempotency_header
+    for operation in place.part.operations if contract_header is not None else ():
         names = [(header.name or "").lower() for header in operation.headers]
         if operation.method in UNSAFE_METHODS and names and not any("idempotency" in name for name in names):
             call = operation.name or operation.path or "A write"
-            yield "idempotency_header", f"{call} does not send {stated}.", f"Add {stated} to its headers."
+            yield (
+                "idempotency_header",
+                f"{call} does not send {contract_header}.",
+                f"Add {contract_header} to its headers.",
+            )
 
 
-def _idempotency_headers(contract: Contract) -> Iterator[str]:
+def _iter_idempotency_headers(contract: Contract) -> Iterator[str]:
     for operation in contract.operations:
         for header in operation.headers:
             if header.name and "idempotency" in header.name.lower():
@@ -123,7 +131,7 @@ def _idempotency_headers(contract: Contract) -> Iterator[str]:
 
 
 @rule("idempotency-denied", Severity.WARNING, "An idempotency header on a contract that is not idempotent", on=Contract)
-def idempotency_denied(place: Place[Contract]) -> Said:
+def check_idempotency_denied(place: Place[Contract]) -> RuleResults:
     """An idempotency header means that a repeated call has no second effect. “Not idempotent” means the opposite.
 
     Bad: idempotent: no, header Idempotency-Key. Good: idempotent: yes with the header, or no without.
@@ -139,7 +147,7 @@ def idempotency_denied(place: Place[Contract]) -> Said:
 
 
 @rule("authentication-none", Severity.WARNING, "No authentication", on=Authentication)
-def authentication_none(place: Place[Authentication]) -> Said:
+def check_authentication_none(place: Place[Authentication]) -> RuleResults:
     """Without authentication, anyone on the network can call the provider, and calls can't be traced to a caller. A
     private network alone is not enough protection.
 
@@ -152,7 +160,7 @@ def authentication_none(place: Place[Authentication]) -> Said:
 
 
 @rule("authentication-basic", Severity.HINT, "A password in every call", on=Authentication)
-def authentication_basic(place: Place[Authentication]) -> Said:
+def check_authentication_basic(place: Place[Authentication]) -> RuleResults:
     """Basic authentication sends the password with every call, so it can end up in proxies and logs. The password
     doesn't expire automatically.
 
@@ -165,7 +173,7 @@ def authentication_basic(place: Place[Authentication]) -> Said:
 
 
 @rule("authentication-header", Severity.WARNING, "The header does not fit the method", on=Authentication)
-def authentication_header(place: Place[Authentication]) -> Said:
+def check_authentication_header(place: Place[Authentication]) -> RuleResults:
     """JWTs and OAuth tokens are sent as Authorization: Bearer. An API key is sent in a separate header, which must be
     named.
 
@@ -173,16 +181,16 @@ def authentication_header(place: Place[Authentication]) -> Said:
 
     State the header that matches the method.
     """
-    own = place.part
-    bears_token = own.type in ("bearer_jwt", "oauth2_client_credentials")
-    if bears_token and own.header and not re.match(r"authorization\s*(:\s*bearer|$)", own.header, re.IGNORECASE):
-        yield "header", f"Bearer tokens are not sent in {own.header}.", "Write Authorization: Bearer <token>."
-    if own.type == "api_key" and own.header is None:
+    auth = place.part
+    bears_token = auth.type in ("bearer_jwt", "oauth2_client_credentials")
+    if bears_token and auth.header and not re.match(r"authorization\s*(:\s*bearer|$)", auth.header, re.IGNORECASE):
+        yield "header", f"Bearer tokens are not sent in {auth.header}.", "Write Authorization: Bearer <token>."
+    if auth.type == "api_key" and auth.header is None:
         yield "header", "The API key's header is not stated.", "Name it, such as X-API-Key."
 
 
 @rule("scopes-missing", Severity.HINT, "A token without scopes", on=Authentication)
-def scopes_missing(place: Place[Authentication]) -> Said:
+def check_scopes_missing(place: Place[Authentication]) -> RuleResults:
     """A token should only allow what this integration needs. Without scopes, a leaked token gives access to everything.
 
     Example: no scopes. Better: payments:write.
@@ -194,7 +202,7 @@ def scopes_missing(place: Place[Authentication]) -> Said:
 
 
 @rule("rotation-slow", Severity.WARNING, "Credentials live for more than a year", on=Authentication)
-def rotation_slow(place: Place[Authentication]) -> Said:
+def check_rotation_slow(place: Place[Authentication]) -> RuleResults:
     """Anyone who finds a leaked credential can use it until it is replaced. If credentials are only replaced every few
     years, no one has practice when it is urgent.
 
@@ -212,7 +220,7 @@ def rotation_slow(place: Place[Authentication]) -> Said:
 
 
 @rule("token-outlives-key", Severity.WARNING, "A token lives longer than the keys", on=Authentication)
-def token_outlives_key(place: Place[Authentication]) -> Said:
+def check_token_outlives_key(place: Place[Authentication]) -> RuleResults:
     """Keys are replaced so that leaked credentials stop working. If tokens are valid for longer than a key, either they
     are refused early because their key is gone, or the old key must stay valid and replacing it has no effect.
 
@@ -231,7 +239,7 @@ def token_outlives_key(place: Place[Authentication]) -> Said:
 
 
 @rule("token-long-lived", Severity.WARNING, "A token that works for days", on=Authentication)
-def token_long_lived(place: Place[Authentication]) -> Said:
+def check_token_long_lived(place: Place[Authentication]) -> RuleResults:
     """Anyone who finds a token, for example in a log, can use it until it expires. Consumers can request a new token
     automatically, so tokens don't need to be valid for long.
 
@@ -249,7 +257,7 @@ def token_long_lived(place: Place[Authentication]) -> Said:
 
 
 @rule("plain-http", Severity.WARNING, "Credentials over plain HTTP", on=Contract)
-def plain_http(place: Place[Contract]) -> Said:
+def check_plain_http(place: Place[Contract]) -> RuleResults:
     """With http://, anyone on the network path can read the token and change the response.
 
     Bad: http://payments.example.com. Good: https://payments.example.com. On localhost plain HTTP is fine.
@@ -258,14 +266,16 @@ def plain_http(place: Place[Contract]) -> Said:
     """
     contract = place.part
     steps = pointers.list_item_steps(contract.base_urls)
-    addresses = [(f"base_urls{step}.url", each.url) for step, each in zip(steps, contract.base_urls, strict=True)]
+    addresses = [
+        (f"base_urls{step}.url", base_url.url) for step, base_url in zip(steps, contract.base_urls, strict=True)
+    ]
     for field, url in (*addresses, ("authentication.token_endpoint", contract.authentication.token_endpoint)):
         if url and url.startswith("http://") and not re.match(r"http://(localhost|127\.|\[::1\])", url):
             yield field, f"{url[:200]} is not encrypted.", "Use https://."
 
 
 @rule("base-url-shared", Severity.WARNING, "Two environments share one address", on=Contract)
-def base_url_shared(place: Place[Contract]) -> Said:
+def check_base_url_shared(place: Place[Contract]) -> RuleResults:
     """If staging calls the production address, tests make real payments.
 
     Bad: staging and production both at https://payments.example.com. Good: staging at
@@ -273,14 +283,14 @@ def base_url_shared(place: Place[Contract]) -> Said:
 
     Give each environment its own address.
     """
-    counts = Counter(each.url.rstrip("/").lower() for each in place.part.base_urls if each.url)
+    counts = Counter(base_url.url.rstrip("/").lower() for base_url in place.part.base_urls if base_url.url)
     for url, count in counts.items():
         if count > 1:
             yield "base_urls", f"{count} environments use {url}.", "Give each environment its own address."
 
 
 @rule("settings-undistinguished", Severity.HINT, "Same settings in test environments and production", on=Contract)
-def settings_undistinguished(place: Place[Contract]) -> Said:
+def check_settings_undistinguished(place: Place[Contract]) -> RuleResults:
     """Limits, timeouts and breakers are designed for production traffic. A smaller staging provider may need different
     values. Without them, staging gets the values of production.
 
@@ -288,18 +298,18 @@ def settings_undistinguished(place: Place[Contract]) -> Said:
 
     State the differences for each environment below the policy. If there are none, no change is needed.
     """
-    named = [each.environment for each in place.part.base_urls if each.environment]
-    matters = place.record.overview.criticality in ("critical", "high")
-    if matters and len(named) > 1 and not place.part.policy.environments:
+    environments = [base_url.environment for base_url in place.part.base_urls if base_url.environment]
+    is_important = place.record.overview.criticality in ("critical", "high")
+    if is_important and len(environments) > 1 and not place.part.policy.environments:
         yield (
             "policy.environments",
-            f"{listing(named)} have the same limits and timeouts.",
+            f"{join_with_and(environments)} have the same limits and timeouts.",
             "State the differences, or ignore this if there are none.",
         )
 
 
 @rule("error-row-incomplete", Severity.ERROR, "An error without an action", on=ErrorRow)
-def error_row_incomplete(place: Place[ErrorRow]) -> Said:
+def check_error_row_incomplete(place: Place[ErrorRow]) -> RuleResults:
     """Each row states an error and what the consumer does. A library can't use a row without both.
 
     Bad: 409 without an action. Good: 409, CONFLICT, log and skip.
@@ -312,7 +322,7 @@ def error_row_incomplete(place: Place[ErrorRow]) -> Said:
 
 
 @rule("error-rows-overlap", Severity.WARNING, "Two rows for one status", on=Contract)
-def error_rows_overlap(place: Place[Contract]) -> Said:
+def check_error_rows_overlap(place: Place[Contract]) -> RuleResults:
     """A row for one status takes precedence over a range. If two ranges contain the same status and state different
     actions, it is undefined which one applies.
 
@@ -325,13 +335,13 @@ def error_rows_overlap(place: Place[Contract]) -> Said:
     for status in range(100, 600) if len(ranges) > 1 else ():
         rows = [row for row in ranges if row.covers(status)]
         if str(status) not in exact and len({row.action for row in rows}) > 1:
-            names = listing([row.status for row in rows])
+            names = join_with_and([row.status for row in rows])
             yield "errors", f"The rows {names} all cover {status}, but differ.", f"Give {status} a row of its own."
             return
 
 
 @rule("error-action-unfit", Severity.WARNING, "Ineffective action", on=ErrorRow)
-def error_action_unfit(place: Place[ErrorRow]) -> Said:
+def check_error_action_ineffective(place: Place[ErrorRow]) -> RuleResults:
     """A 4xx status means that the request is wrong, so repeating it fails again. New credentials only help with 401,
     and duplicates are reported with 409.
 
@@ -347,8 +357,8 @@ def error_action_unfit(place: Place[ErrorRow]) -> Said:
         "skip_as_duplicate",
     ):
         return
-    covered = [each for each in range(400, 600) if place.part.covers(each)]
-    client_only = bool(covered) and all(each < 500 and each not in RETRYABLE for each in covered)
+    covered = [code for code in range(400, 600) if place.part.covers(code)]
+    client_only = bool(covered) and all(code < 500 and code not in RETRYABLE for code in covered)
     if action in ASK_FOR_RETRY and client_only:
         yield (
             "action",
@@ -362,7 +372,7 @@ def error_action_unfit(place: Place[ErrorRow]) -> Said:
 
 
 @rule("refresh-impossible", Severity.WARNING, "Credentials that cannot be refreshed", on=Contract)
-def refresh_impossible(place: Place[Contract]) -> Said:
+def check_refresh_impossible(place: Place[Contract]) -> RuleResults:
     """A new token can be requested, but an API key, a password or a certificate can't. The retry sends the same
     credential and fails again.
 
@@ -383,7 +393,7 @@ def refresh_impossible(place: Place[Contract]) -> Said:
 
 
 @rule("errors-uncovered", Severity.HINT, "Unhandled responses", on=Contract)
-def errors_uncovered(place: Place[Contract]) -> Said:
+def check_errors_uncovered(place: Place[Contract]) -> RuleResults:
     """Every HTTP provider returns 400, 401, 403, 429, 500 and 503 at some point. If the table doesn't cover a status,
     each consumer handles it differently.
 
@@ -395,11 +405,11 @@ def errors_uncovered(place: Place[Contract]) -> Said:
         return
     missing = [status for status in EXPECTED_ERRORS if place.part.find_error_row(status) is None]
     if missing:
-        yield "errors", f"Not covered: {listing(missing)}.", "Add rows for them."
+        yield "errors", f"Not covered: {join_with_and(missing)}.", "Add rows for them."
 
 
 @rule("error-codes-foreign", Severity.WARNING, "Statuses of another protocol", on=Contract)
-def error_codes_foreign(place: Place[Contract]) -> Said:
+def check_error_codes_foreign(place: Place[Contract]) -> RuleResults:
     """HTTP uses numbers and gRPC uses names such as UNAVAILABLE. A row with a status of the other protocol never
     applies.
 
@@ -413,11 +423,11 @@ def error_codes_foreign(place: Place[Contract]) -> Said:
     foreign = [row.status for row in place.part.errors if row.status and row.status[0].isdigit() == is_grpc]
     if foreign:
         fix = "Write codes such as UNAVAILABLE." if is_grpc else "Write statuses such as 503."
-        yield "errors", f"{listing(foreign)} does not occur with {place.part.protocol}.", fix
+        yield "errors", f"{join_with_and(foreign)} does not occur with {place.part.protocol}.", fix
 
 
 @rule("path-form", Severity.ERROR, "Not a path", on=Operation)
-def path_form(place: Place[Operation]) -> Said:
+def check_path_form(place: Place[Operation]) -> RuleResults:
     """The path is appended to the base URL. It starts with a slash, and parameters are in braces.
 
     Bad: payments/:id, https://payments.example.com/payments. Good: /payments/{paymentId}.
@@ -429,15 +439,15 @@ def path_form(place: Place[Operation]) -> Said:
         return
     if not path.startswith("/"):
         fix = "Write it like /payments/{paymentId}."
-        if whole := re.match(r"https?://[^/\s]+", path):
-            fix = f"Add {whole[0]} under Base URLs, and write {path[whole.end() :][:100] or '/'} here."
+        if origin := re.match(r"https?://[^/\s]+", path):
+            fix = f"Add {origin[0]} under Base URLs, and write {path[origin.end() :][:100] or '/'} here."
         yield "path", f"{path[:100]} does not begin with a slash.", fix
     elif re.search(r"[{}]", re.sub(r"\{[^{}/]+\}", "", path)):
         yield "path", f"{path[:100]} has an unbalanced brace.", "Write parameters as {paymentId}."
 
 
 @rule("operation-twice", Severity.ERROR, "One call described twice", on=Contract)
-def operation_twice(place: Place[Contract]) -> Said:
+def check_operation_twice(place: Place[Contract]) -> RuleResults:
     """An operation is identified by its method and path. If it is described twice, the descriptions may differ, and
     tools may use either of them.
 
@@ -446,9 +456,9 @@ def operation_twice(place: Place[Contract]) -> Said:
     Merge the two, or correct a path.
     """
     counts = Counter(
-        f"{each.method} {re.sub(r'{[^{}]*}', '{}', each.path)}"
-        for each in place.part.operations
-        if each.method and each.path
+        f"{operation.method} {re.sub(r'{[^{}]*}', '{}', operation.path)}"
+        for operation in place.part.operations
+        if operation.method and operation.path
     )
     for call, count in counts.items():
         if count > 1:
@@ -456,7 +466,7 @@ def operation_twice(place: Place[Contract]) -> Said:
 
 
 @rule("body-unexpected", Severity.WARNING, "Request body not allowed", on=Operation)
-def body_unexpected(place: Place[Operation]) -> Said:
+def check_body_unexpected(place: Place[Operation]) -> RuleResults:
     """Servers, proxies and caches drop the body of GET and HEAD requests, and often of DELETE requests.
 
     Bad: GET /payments with a request schema. Good: GET /payments?status=open, or POST /payments/search.
@@ -469,7 +479,7 @@ def body_unexpected(place: Place[Operation]) -> Said:
 
 
 @rule("body-missing", Severity.HINT, "A write without a body", on=Operation)
-def body_missing(place: Place[Operation]) -> Said:
+def check_body_missing(place: Place[Operation]) -> RuleResults:
     """POST, PUT and PATCH requests usually have a body. Without its schema and an example, developers of the consumer
     have to guess.
 
@@ -483,7 +493,7 @@ def body_missing(place: Place[Operation]) -> Said:
 
 
 @rule("answer-missing", Severity.WARNING, "No successful response", on=Operation)
-def answer_missing(place: Place[Operation]) -> Said:
+def check_response_missing(place: Place[Operation]) -> RuleResults:
     """Developers of the consumer need to know the successful response. Errors are described in the error table.
 
     Bad: POST /payments without a response. Good: 201 with the body's schema and an example.
@@ -495,7 +505,7 @@ def answer_missing(place: Place[Operation]) -> Said:
 
 
 @rule("answer-is-failure", Severity.WARNING, "A failure among the successful responses", on=Operation)
-def answer_is_failure(place: Place[Operation]) -> Said:
+def check_response_is_failure(place: Place[Operation]) -> RuleResults:
     """The contract's error table states what the consumer does after an error, for all operations. An error listed here
     is ignored.
 
@@ -503,19 +513,21 @@ def answer_is_failure(place: Place[Operation]) -> Said:
 
     Move the status to the error table.
     """
-    failures = [each.status for each in place.part.responses if each.status is not None and each.status >= 400]
+    failures = [
+        response.status for response in place.part.responses if response.status is not None and response.status >= 400
+    ]
     if failures:
-        yield "responses", f"{listing(failures)} is not a success status.", "Move it to the error table."
+        yield "responses", f"{join_with_and(failures)} is not a success status.", "Move it to the error table."
 
 
 @rule("answer-body-unexpected", Severity.ERROR, "Response body not allowed", on=Operation)
-def answer_body_unexpected(place: Place[Operation]) -> Said:
+def check_response_body_unexpected(place: Place[Operation]) -> RuleResults:
     """Responses with status 204 or 304 have no body. A body described for them is never received.
 
     Bad: 204 with {"id": "1"}. Good: 200 with {"id": "1"}, or 204 without.
 
     Use 200, or remove the body.
     """
-    for each in place.part.responses:
-        if each.status in (204, 304) and (each.body_schema or each.body_example):
-            yield "responses", f"{each.status} has no body.", "Use 200, or remove the body."
+    for response in place.part.responses:
+        if response.status in (204, 304) and (response.body_schema or response.body_example):
+            yield "responses", f"{response.status} has no body.", "Use 200, or remove the body."

@@ -5,26 +5,26 @@ from ..definitions.flaws import SyntaxProblem
 from ..record import labels
 from ..record.contracts import Definition
 from ..record.findings import Severity
-from .base import Place, Said, rule
+from .base import Place, RuleResults, rule
 
 
-def _proto(place: Place[Definition]) -> proto.ParseResult | None:
+def _read_proto(place: Place[Definition]) -> proto.ParseResult | None:
     text = place.part.proto
     return proto.read(text) if text is not None and sources.is_within_limit(place.record, place.part) else None
 
 
-def _graphql(place: Place[Definition]) -> graphql.ParseResult | None:
+def _read_graphql(place: Place[Definition]) -> graphql.ParseResult | None:
     text = place.part.graphql
     return graphql.read(text) if text is not None and sources.is_within_limit(place.record, place.part) else None
 
 
-def _at(flaw: SyntaxProblem) -> str:
-    text = str(flaw)
+def _format_problem(problem: SyntaxProblem) -> str:
+    text = str(problem)
     return f"{text[:1].upper()}{text[1:]}."
 
 
 @rule("definition-foreign", Severity.HINT, "Part of another protocol's definition", on=Definition)
-def definition_foreign(place: Place[Definition]) -> Said:
+def check_definition_foreign(place: Place[Definition]) -> RuleResults:
     """Settings for another protocol have no effect. They are usually left over from a copied contract.
 
     Example: a REST contract with an exchange and a routing key.
@@ -32,15 +32,19 @@ def definition_foreign(place: Place[Definition]) -> Said:
     Remove it, or correct the protocol.
     """
     protocol = place.contract.protocol
-    for name, info in Definition.model_fields.items() if protocol else ():
-        extra = info.json_schema_extra
-        other = extra["protocol"] if isinstance(extra, dict) else protocol
-        if other != protocol and getattr(place.part, name):
-            yield name, f"Belongs to {other}, but the protocol is {protocol}.", "Remove it, or correct the protocol."
+    for name, field_info in Definition.model_fields.items() if protocol else ():
+        extra = field_info.json_schema_extra
+        field_protocol = extra["protocol"] if isinstance(extra, dict) else protocol
+        if field_protocol != protocol and getattr(place.part, name):
+            yield (
+                name,
+                f"Belongs to {field_protocol}, but the protocol is {protocol}.",
+                "Remove it, or correct the protocol.",
+            )
 
 
 @rule("source-unchecked", Severity.HINT, "Too long to be checked", on=Definition)
-def source_unchecked(place: Place[Definition]) -> Said:
+def check_source_unchecked(place: Place[Definition]) -> RuleResults:
     """The sources in one record are checked and shown as tables up to 250,000 characters in all, to protect the
     registry from overload.
 
@@ -59,7 +63,7 @@ def source_unchecked(place: Place[Definition]) -> Said:
 
 
 @rule("proto-invalid", Severity.ERROR, "protoc refuses the .proto source", on=Definition)
-def proto_invalid(place: Place[Definition]) -> Said:
+def check_proto_invalid(place: Place[Definition]) -> RuleResults:
     """Clients and servers are generated from this source, and protoc refuses it: for example because of an undeclared
     type, a number that is used twice, conflicting names or a missing bracket.
 
@@ -68,13 +72,13 @@ def proto_invalid(place: Place[Definition]) -> Said:
 
     Correct the source at the line and column shown.
     """
-    found = _proto(place)
-    for flaw in found.problems if found else ():
-        yield "proto", _at(flaw), flaw.fix
+    parsed = _read_proto(place)
+    for problem in parsed.problems if parsed else ():
+        yield "proto", _format_problem(problem), problem.fix
 
 
 @rule("proto-import-missing", Severity.WARNING, "The .proto source imports another file", on=Definition)
-def proto_import_missing(place: Place[Definition]) -> Said:
+def check_proto_import_missing(place: Place[Definition]) -> RuleResults:
     """The design record is signed with everything in it. An imported file could change after signing, and its
     declarations can't be checked here. Files of google/protobuf/ are included in protoc and can be imported.
 
@@ -83,32 +87,32 @@ def proto_import_missing(place: Place[Definition]) -> Said:
 
     Copy the parts you use into the source, or state where the file is kept when you submit.
     """
-    found = _proto(place)
-    for each in proto.list_missing_imports(found.file) if found and found.file else ():
+    parsed = _read_proto(place)
+    for import_ in proto.list_missing_imports(parsed.file) if parsed and parsed.file else ():
         yield (
             "proto",
-            f"Line {each.at.line}, column {each.at.column}: {each.name[:200]} is not in the record.",
+            f"Line {import_.at.line}, column {import_.at.column}: {import_.name[:200]} is not in the record.",
             "Copy the parts you use into the source.",
         )
 
 
 @rule("proto-empty", Severity.ERROR, "No service in the .proto source", on=Definition)
-def proto_empty(place: Place[Definition]) -> Said:
+def check_proto_empty(place: Place[Definition]) -> RuleResults:
     """Clients are generated from services and their methods. With messages alone, there is nothing to call.
 
     Bad: message Order { string id = 1; }. Good: the same and service Orders { rpc Get (Id) returns (Order); }.
 
     Add the service and its methods.
     """
-    found = _proto(place)
-    if found is None or found.file is None:
+    parsed = _read_proto(place)
+    if parsed is None or parsed.file is None:
         return
-    if not any(service.methods for service in found.file.services):
+    if not any(service.methods for service in parsed.file.services):
         yield "proto", "Contains no service with an rpc.", "Add a service and its methods."
         return
-    for each in found.file.services:
-        if not each.methods:
-            message = f"Line {each.at.line}, column {each.at.column}: the service {each.name} has no method."
+    for service in parsed.file.services:
+        if not service.methods:
+            message = f"Line {service.at.line}, column {service.at.column}: the service {service.name} has no method."
             yield "proto", message, "Add one, or remove the service.", Severity.WARNING
 
 
@@ -116,7 +120,7 @@ def proto_empty(place: Place[Definition]) -> Said:
 
 
 @rule("graphql-invalid", Severity.ERROR, "The GraphQL source has errors", on=Definition)
-def graphql_invalid(place: Place[Definition]) -> Said:
+def check_graphql_invalid(place: Place[Definition]) -> RuleResults:
     """Servers refuse a schema with undeclared types, and queries that don't match the schema. If the record contains
     queries without a schema, only the queries themselves are checked.
 
@@ -124,13 +128,13 @@ def graphql_invalid(place: Place[Definition]) -> Said:
 
     Correct the source at the line and column shown.
     """
-    found = _graphql(place)
-    for flaw in found.problems if found else ():
-        yield "graphql", _at(flaw), flaw.fix
+    parsed = _read_graphql(place)
+    for problem in parsed.problems if parsed else ():
+        yield "graphql", _format_problem(problem), problem.fix
 
 
 @rule("graphql-empty", Severity.ERROR, "No types or queries in the GraphQL", on=Definition)
-def graphql_empty(place: Place[Definition]) -> Said:
+def check_graphql_empty(place: Place[Definition]) -> RuleResults:
     """A GraphQL contract contains either the schema (type Query { … }) or the queries and mutations that the consumer
     uses. Without a query, mutation or subscription, there is nothing to call.
 
@@ -138,8 +142,8 @@ def graphql_empty(place: Place[Definition]) -> Said:
 
     Paste the schema, or the queries.
     """
-    found = _graphql(place)
-    if found is not None and found.document is not None and not found.operations:
+    parsed = _read_graphql(place)
+    if parsed is not None and parsed.document is not None and not parsed.operations:
         yield "graphql", "Contains no query, mutation or subscription.", "Paste the schema, or the queries used."
 
 
@@ -147,7 +151,7 @@ def graphql_empty(place: Place[Definition]) -> Said:
 
 
 @rule("routing-unfit", Severity.ERROR, "The routing key does not fit the exchange", on=Definition)
-def routing_unfit(place: Place[Definition]) -> Said:
+def check_routing_mismatch(place: Place[Definition]) -> RuleResults:
     """A direct exchange compares the routing key literally, a topic exchange uses patterns, a headers exchange uses
     headers, and a fanout exchange ignores the key. The broker accepts a key of the wrong kind, but the queue receives
     no messages.
@@ -160,7 +164,7 @@ def routing_unfit(place: Place[Definition]) -> Said:
 
 
 @rule("exchange-type-missing", Severity.HINT, "The exchange's type is not stated", on=Definition)
-def exchange_type_missing(place: Place[Definition]) -> Said:
+def check_exchange_type_missing(place: Place[Definition]) -> RuleResults:
     """The exchange type determines whether order.* is a pattern or a literal key. Without it, consumers have to guess
     how to bind their queues.
 
@@ -168,11 +172,11 @@ def exchange_type_missing(place: Place[Definition]) -> Said:
 
     State the type.
     """
-    own = place.part
-    if own.exchange is not None and own.exchange_type is None and place.contract.protocol == "amqp":
+    definition = place.part
+    if definition.exchange is not None and definition.exchange_type is None and place.contract.protocol == "amqp":
         yield (
             "exchange_type",
-            f"The type of the exchange {own.exchange[:80]} is not stated.",
+            f"The type of the exchange {definition.exchange[:80]} is not stated.",
             "State it, such as topic.",
         )
 
@@ -181,7 +185,7 @@ def exchange_type_missing(place: Place[Definition]) -> Said:
 
 
 @rule("file-name-fixed", Severity.WARNING, "Every file has the same name", on=Definition)
-def file_name_fixed(place: Place[Definition]) -> Said:
+def check_file_name_fixed(place: Place[Definition]) -> RuleResults:
     """If the name never changes, a new file can overwrite the previous one before it is read.
 
     Bad: settlement.csv. Good: settlement-{date}.csv.
@@ -194,7 +198,7 @@ def file_name_fixed(place: Place[Definition]) -> Said:
 
 
 @rule("file-pattern-invalid", Severity.ERROR, "Invalid file name pattern", on=Definition)
-def file_pattern_invalid(place: Place[Definition]) -> Said:
+def check_file_pattern_invalid(place: Place[Definition]) -> RuleResults:
     """Producer and consumer both create file names from this pattern. If it contains an unbalanced brace or an unknown
     date code, they may create different names.
 
@@ -203,29 +207,29 @@ def file_pattern_invalid(place: Place[Definition]) -> Said:
     Write placeholders in braces, and dates in braces or as strftime codes. * and ? stand for any characters.
     """
     pattern = place.part.file_pattern
-    for wrong, fix in files.read(pattern).problems if pattern is not None else ():
-        yield "file_pattern", f"In {pattern} {wrong}.", fix
+    for problem, fix in files.read(pattern).problems if pattern is not None else ():
+        yield "file_pattern", f"In {pattern} {problem}.", fix
 
 
 @rule("file-format-unfit", Severity.WARNING, "File extension and format differ", on=Definition)
-def file_format_unfit(place: Place[Definition]) -> Said:
+def check_file_format_mismatch(place: Place[Definition]) -> RuleResults:
     """Many tools detect the format by the file extension: a CSV file called .json is read by the wrong parser.
 
     Bad: settlement-{date}.json, format CSV. Good: settlement-{date}.csv, format CSV.
 
     Correct the name or the format.
     """
-    own = place.part
-    if not files.has_matching_extension(own):
+    definition = place.part
+    if not files.has_matching_extension(definition):
         yield (
             "file_format",
-            f"{own.file_pattern} ends in .{files.get_extension(own.file_pattern or '')}.",
+            f"{definition.file_pattern} ends in .{files.get_extension(definition.file_pattern or '')}.",
             ("Correct the name or the format."),
         )
 
 
 @rule("file-text-unfit", Severity.WARNING, "Encoding or delimiter does not fit the format", on=Definition)
-def file_text_unfit(place: Place[Definition]) -> Said:
+def check_file_text_mismatch(place: Place[Definition]) -> RuleResults:
     """Only CSV files have a delimiter, and binary formats such as Parquet and Avro have no encoding. A file with an
     unknown encoding can't be read.
 
@@ -233,21 +237,29 @@ def file_text_unfit(place: Place[Definition]) -> Said:
 
     Correct the encoding, or remove the field that doesn't apply.
     """
-    own = place.part
-    if own.delimiter is not None and own.file_format is not None and own.file_format != "csv":
+    definition = place.part
+    if definition.delimiter is not None and definition.file_format is not None and definition.file_format != "csv":
         yield (
             "delimiter",
-            f"{labels.format_choice(own.file_format)} has no delimiter.",
+            f"{labels.format_choice(definition.file_format)} has no delimiter.",
             "Remove it, or correct the format.",
         )
-    if own.file_encoding is not None and own.file_format is not None and own.file_format in ("parquet", "avro"):
-        yield "file_encoding", f"{labels.format_choice(own.file_format)} is not a text format.", "Remove the encoding."
-    elif own.file_encoding is not None and (flaw := files.find_encoding_problem(own.file_encoding)):
-        yield "file_encoding", f"{flaw}.", "Write one such as UTF-8 or ISO-8859-1."
+    if (
+        definition.file_encoding is not None
+        and definition.file_format is not None
+        and definition.file_format in ("parquet", "avro")
+    ):
+        yield (
+            "file_encoding",
+            f"{labels.format_choice(definition.file_format)} is not a text format.",
+            "Remove the encoding.",
+        )
+    elif definition.file_encoding is not None and (problem := files.find_encoding_problem(definition.file_encoding)):
+        yield "file_encoding", f"{problem}.", "Write one such as UTF-8 or ISO-8859-1."
 
 
 @rule("schedule-invalid", Severity.ERROR, "Impossible schedule", on=Definition)
-def schedule_invalid(place: Place[Definition]) -> Said:
+def check_schedule_invalid(place: Place[Definition]) -> RuleResults:
     """This text looks like a cron expression, an interval or a time zone, but it is not valid: for example, 30 February
     and the time zone Europe/Amsterdm don't exist.
 
@@ -256,12 +268,12 @@ def schedule_invalid(place: Place[Definition]) -> Said:
     Correct it, or describe the schedule in words.
     """
     if place.part.schedule is not None:
-        for wrong, fix in schedules.read(place.part.schedule).problems:
-            yield "schedule", f"{wrong[:1].upper()}{wrong[1:]}.", fix
+        for problem, fix in schedules.read(place.part.schedule).problems:
+            yield "schedule", f"{problem[:1].upper()}{problem[1:]}.", fix
 
 
 @rule("schedule-unread", Severity.HINT, "Schedule not machine-readable", on=Definition)
-def schedule_unread(place: Place[Definition]) -> Said:
+def check_schedule_unread(place: Place[Definition]) -> RuleResults:
     """For schedules such as “daily at 02:30 UTC”, cron expressions and ISO 8601 intervals, the registry shows when the
     next file is due. Any other text is shown as it is.
 
@@ -278,7 +290,7 @@ def schedule_unread(place: Place[Definition]) -> Said:
 
 
 @rule("schedule-zone-missing", Severity.WARNING, "A time of day without a time zone", on=Definition)
-def schedule_zone_missing(place: Place[Definition]) -> Said:
+def check_schedule_zone_missing(place: Place[Definition]) -> RuleResults:
     """Without a time zone, each side may read 02:30 as its own local time, and daylight saving time moves it twice a
     year. The registry assumes UTC.
 
@@ -287,6 +299,6 @@ def schedule_zone_missing(place: Place[Definition]) -> Said:
     Add the time zone, or UTC.
     """
     if place.part.schedule is not None:
-        found = schedules.read(place.part.schedule)
-        if found.is_by_clock and not found.zone:
+        schedule = schedules.read(place.part.schedule)
+        if schedule.is_by_clock and not schedule.zone:
             yield "schedule", "It names a time of day, but no time zone.", "Add one such as Europe/Amsterdam, or UTC."

@@ -10,32 +10,32 @@ from ..definitions.bodies import WITH_JSON, Body, get_body, validate_example
 from ..record.base import Part
 from ..record.events import Event
 from ..record.findings import Severity
-from .base import Place, Said, rule
+from .base import Place, RuleResults, rule
 
 
 @rule("json-unreadable", Severity.ERROR, "Not JSON", on=WITH_JSON)
-def json_unreadable(place: Place[Part]) -> Said:
+def check_json_unreadable(place: Place[Part]) -> RuleResults:
     """Schemas and examples are read by validators, documentation tools and tests. None of them can read invalid JSON.
 
     Bad: {"id": "1",}. Good: {"id": "1"}.
 
     Correct the JSON at the line and column shown.
     """
-    both = get_body(place.part)
-    for name, text in ((both.schema_field, both.schema), (both.example_field, both.example)):
+    body = get_body(place.part)
+    for name, text in ((body.schema_field, body.schema), (body.example_field, body.example)):
         if text is not None and schemas.read(text).problem:
             yield name, f"Is not JSON: {schemas.read(text).problem}.", schemas.read(text).fix
 
 
-def _sound_schema(both: Body) -> Any:
+def _read_schema(body: Body) -> Any:
     """The schema where it is readable JSON; None else."""
     return (
-        schemas.read(both.schema).value if both.schema is not None and not schemas.read(both.schema).problem else None
+        schemas.read(body.schema).value if body.schema is not None and not schemas.read(body.schema).problem else None
     )
 
 
 @rule("schema-invalid", Severity.ERROR, "Not a JSON Schema", on=WITH_JSON)
-def schema_invalid(place: Place[Part]) -> Said:
+def check_schema_invalid(place: Place[Part]) -> RuleResults:
     """Schemas must follow JSON Schema 2020-12. With an unknown type or a reference that can't be resolved, validators
     fail or accept everything.
 
@@ -43,16 +43,16 @@ def schema_invalid(place: Place[Part]) -> Said:
 
     Correct the schema at the place shown. Write definitions under $defs and refer to them as #/$defs/Name.
     """
-    both = get_body(place.part)
-    if both.schema is None or schemas.read(both.schema).problem:
+    body = get_body(place.part)
+    if body.schema is None or schemas.read(body.schema).problem:
         return
-    flaw = schemas.find_problem(both.schema)
-    if flaw:
-        yield both.schema_field, f"Is not a JSON Schema (2020-12): {flaw}", "Fix the schema there."
+    problem = schemas.find_problem(body.schema)
+    if problem:
+        yield body.schema_field, f"Is not a JSON Schema (2020-12): {problem}", "Fix the schema there."
 
 
 @rule("schema-remote", Severity.ERROR, "The schema refers to another document", on=WITH_JSON)
-def schema_remote(place: Place[Part]) -> Said:
+def check_schema_remote(place: Place[Part]) -> RuleResults:
     """The design record is signed with everything in it. An external document could change after signing or become
     unavailable, and the registry doesn't fetch it.
 
@@ -60,17 +60,17 @@ def schema_remote(place: Place[Part]) -> Said:
 
     Copy the definition under $defs.
     """
-    both = get_body(place.part)
-    for reference in schemas.list_remote_references(_sound_schema(both)):
+    body = get_body(place.part)
+    for reference in schemas.list_remote_references(_read_schema(body)):
         yield (
-            both.schema_field,
+            body.schema_field,
             f"Refers to {reference[:200]}.",
             "Copy that definition under $defs and refer to it there.",
         )
 
 
 @rule("schema-pattern-risky", Severity.WARNING, "Slow pattern", on=WITH_JSON)
-def schema_pattern_risky(place: Place[Part]) -> Said:
+def check_schema_pattern_risky(place: Place[Part]) -> RuleResults:
     """If a repeated group contains another repetition, a validator may need minutes for a text of 30 characters that
     almost matches. Anyone who can send a message could block your service this way.
 
@@ -78,18 +78,18 @@ def schema_pattern_risky(place: Place[Part]) -> Said:
 
     Write the pattern without nested repetition. Examples are not checked against such patterns here.
     """
-    both = get_body(place.part)
-    for pattern in dict.fromkeys(schemas.iter_patterns(_sound_schema(both))):
+    body = get_body(place.part)
+    for pattern in dict.fromkeys(schemas.iter_patterns(_read_schema(body))):
         if schemas.is_risky(pattern):
             yield (
-                both.schema_field,
+                body.schema_field,
                 f"The pattern {pattern[:100]} has nested repetition.",
                 "Write the pattern without nested repetition.",
             )
 
 
 @rule("example-mismatch", Severity.ERROR, "Example does not match its schema", on=WITH_JSON)
-def example_mismatch(place: Place[Part]) -> Said:
+def check_example_mismatch(place: Place[Part]) -> RuleResults:
     """Developers copy the example, and validators enforce the schema. If the two differ, requests based on the example
     fail.
 
@@ -97,14 +97,14 @@ def example_mismatch(place: Place[Part]) -> Said:
 
     Correct the example or the schema. For events, the schema describes the data inside the envelope.
     """
-    both = get_body(place.part)
-    found = validate_example(both)
-    if found is not None and found.wrong:
-        yield both.example_field, f"Does not match its schema: {found}.", "Correct the example or the schema."
+    body = get_body(place.part)
+    comparison = validate_example(body)
+    if comparison is not None and comparison.wrong:
+        yield body.example_field, f"Does not match its schema: {comparison}.", "Correct the example or the schema."
 
 
 @rule("example-unchecked", Severity.HINT, "Too large to be checked", on=WITH_JSON)
-def example_unchecked(place: Place[Part]) -> Said:
+def check_example_unchecked(place: Place[Part]) -> RuleResults:
     """Examples are checked up to 50,000 characters and 20,000 steps, and patterns on texts of up to 256 characters, to
     protect the registry from overload.
 
@@ -112,14 +112,14 @@ def example_unchecked(place: Place[Part]) -> Said:
 
     Shorten the example, or simplify the schema. The record can also be submitted as it is.
     """
-    both = get_body(place.part)
-    found = validate_example(both)
-    if found is not None and found.is_unchecked:
-        yield both.example_field, "Is too large or too deep to be checked against its schema.", "Shorten it."
+    body = get_body(place.part)
+    comparison = validate_example(body)
+    if comparison is not None and comparison.is_unchecked:
+        yield body.example_field, "Is too large or too deep to be checked against its schema.", "Shorten it."
 
 
 @rule("event-envelope", Severity.ERROR, "The example is not a CloudEvents envelope", on=Event)
-def event_envelope(place: Place[Event]) -> Said:
+def check_event_envelope(place: Place[Event]) -> RuleResults:
     """Events are sent in a CloudEvents 1.0 envelope. Libraries refuse an envelope without specversion, id, source or
     type.
 
@@ -128,27 +128,27 @@ def event_envelope(place: Place[Event]) -> Said:
 
     Write the complete envelope. The data that your schema describes belongs under “data”.
     """
-    example = _example(place.part)
+    example = _read_example(place.part)
     if place.part.example is None or schemas.read(place.part.example).problem:
         return
     if not isinstance(example, dict):
         yield "example", "Is not an object.", "Write a whole CloudEvents envelope."
         return
-    for message, fix in _envelope_flaws(example):
+    for message, fix in _find_envelope_problems(example):
         yield "example", message, fix
 
 
-def _example(event: Event) -> Any:
+def _read_example(event: Event) -> Any:
     return schemas.read(event.example).value if event.example is not None else None
 
 
-def _envelope_flaws(example: dict[str, Any]) -> Iterator[tuple[str, str]]:
+def _find_envelope_problems(example: dict[str, Any]) -> Iterator[tuple[str, str]]:
     if example.get("specversion") != "1.0":
         yield "specversion is not “1.0”.", 'Write "specversion": "1.0".'
     for name in ("id", "source", "type"):
         if not isinstance(example.get(name), str) or not example[name]:
             yield f"{name} is missing or not text.", f"Add {name}."
-    if "time" in example and not _is_moment(example["time"]):
+    if "time" in example and not _is_timestamp(example["time"]):
         yield "time is not an RFC 3339 timestamp.", "Write it as 2026-01-31T12:00:00Z."
     if "data" in example and "data_base64" in example:
         yield "data and data_base64 exclude each other.", "Keep one of them."
@@ -160,7 +160,7 @@ def _envelope_flaws(example: dict[str, Any]) -> Iterator[tuple[str, str]]:
             )
 
 
-def _is_moment(value: Any) -> bool:
+def _is_timestamp(value: Any) -> bool:
     pattern = r"\d{4}-\d\d-\d\d[Tt]\d\d:\d\d:\d\d(?:\.\d{1,9})?(?:[Zz]|[+-]\d\d:\d\d)"
     if not isinstance(value, str) or not re.fullmatch(pattern, value, re.ASCII):
         return False
@@ -172,7 +172,7 @@ def _is_moment(value: Any) -> bool:
 
 
 @rule("event-example-differs", Severity.ERROR, "Example and event differ", on=Event)
-def event_example_differs(place: Place[Event]) -> Said:
+def check_event_example_differs(place: Place[Event]) -> RuleResults:
     """Consumers filter events by type and source and copy them from the example, so the example must contain the values
     stated for the event.
 
@@ -180,34 +180,34 @@ def event_example_differs(place: Place[Event]) -> Said:
 
     Correct the example or the event.
     """
-    example = _example(place.part)
+    example = _read_example(place.part)
     if not isinstance(example, dict):
         return
-    for name, stated in (("type", place.part.type), ("source", place.part.source)):
-        shown = example.get(name)
-        if stated is not None and isinstance(shown, str) and shown and shown != stated:
+    for name, declared in (("type", place.part.type), ("source", place.part.source)):
+        example_value = example.get(name)
+        if declared is not None and isinstance(example_value, str) and example_value and example_value != declared:
             yield (
                 "example",
-                f"Its {name} is {shown[:200]}, but the event's is {stated}.",
+                f"Its {name} is {example_value[:200]}, but the event's is {declared}.",
                 f"Make both {name}s the same.",
             )
 
 
 @rule("event-without-data", Severity.WARNING, "The example has no data", on=Event)
-def event_without_data(place: Place[Event]) -> Said:
+def check_event_without_data(place: Place[Event]) -> RuleResults:
     """The schema describes the data in the envelope. An example without data doesn't show what consumers receive.
 
     Bad: schema with orderId, envelope without data. Good: "data": {"orderId": "1"}.
 
     Add data to the example.
     """
-    example = _example(place.part)
+    example = _read_example(place.part)
     if place.part.data_schema is not None and isinstance(example, dict) and not {"data", "data_base64"} & set(example):
         yield "example", "Has no data, although the event has a schema.", "Add data that fits the schema."
 
 
 @rule("event-type-form", Severity.WARNING, "The event type is not a reverse DNS name", on=Event)
-def event_type_form(place: Place[Event]) -> Said:
+def check_event_type_form(place: Place[Event]) -> RuleResults:
     """A consumer receives events of many publishers. A type that starts with the publisher's reversed domain name is
     unique.
 
@@ -216,17 +216,17 @@ def event_type_form(place: Place[Event]) -> Said:
     Start with your domain name, last part first. If the event is already published, keep its type: a new one breaks
     consumers.
     """
-    stated = place.part.type
-    if stated is not None and not re.fullmatch(r"[a-z]{2,20}(?:\.[A-Za-z0-9_-]+){2,}", stated):
+    event_type = place.part.type
+    if event_type is not None and not re.fullmatch(r"[a-z]{2,20}(?:\.[A-Za-z0-9_-]+){2,}", event_type):
         yield (
             "type",
-            f"{stated} does not begin with a reversed domain name.",
+            f"{event_type} does not begin with a reversed domain name.",
             "Write it like com.example.orders.order.placed.",
         )
 
 
 @rule("event-source-form", Severity.ERROR, "The event source is not a URI", on=Event)
-def event_source_form(place: Place[Event]) -> Said:
+def check_event_source_form(place: Place[Event]) -> RuleResults:
     """CloudEvents requires the source to be a URI reference. Deduplication also uses it: source and id together
     identify an event.
 
@@ -240,7 +240,7 @@ def event_source_form(place: Place[Event]) -> Said:
 
 
 @rule("event-name-form", Severity.HINT, "The event name is not entity.ACTION", on=Event)
-def event_name_form(place: Place[Event]) -> Said:
+def check_event_name_form(place: Place[Event]) -> RuleResults:
     """Names of the same form are easier to sort and find: the entity, a dot, and what happened to it in capitals.
 
     Bad: new order event. Good: order.PLACED.

@@ -10,7 +10,7 @@ from ..record.base import to_seconds
 from ..record.contracts import Contract
 from ..record.findings import RelatedPlace
 from ..record.policy import Policy
-from .completeness import CALLS
+from .completeness import CALL_PROTOCOLS
 
 FIELDS = {
     "attempts": "retry.max_retries",
@@ -48,8 +48,8 @@ class Numbers:
     @property
     def ends_ms(self) -> int | None:
         """The longest a call takes; None while nothing bounds it."""
-        stated = [each for each in (self.longest_ms, self.total_ms) if each is not None]
-        return min(stated, default=None)
+        limits = [limit for limit in (self.longest_ms, self.total_ms) if limit is not None]
+        return min(limits, default=None)
 
     @property
     def waits_ms(self) -> int | None:
@@ -73,20 +73,22 @@ class Call:
     @property
     def is_call(self) -> bool:
         """Whether one side waits for the other's answer."""
-        return self.protocol in CALLS and bool(self.consumer and self.provider) and self.consumer != self.provider
+        return (
+            self.protocol in CALL_PROTOCOLS and bool(self.consumer and self.provider) and self.consumer != self.provider
+        )
 
     def inside(self, environment: str) -> Numbers:
         """The numbers in one environment."""
-        own = self.environments.get(environment)
-        return replace(self.numbers, **own) if own else self.numbers
+        overrides = self.environments.get(environment)
+        return replace(self.numbers, **overrides) if overrides else self.numbers
 
     def field(self, name: str, environment: str = EVERYWHERE) -> str:
         """The pointer of the field that states a number in an environment."""
         if not self.path.endswith("]"):
             return self.path
         differs = name in self.environments.get(environment, {})
-        own = f".environments{pointers.format_key_step(environment)}" if differs else ""
-        return f"{self.path}.policy{own}.{FIELDS[name]}"
+        environment_step = f".environments{pointers.format_key_step(environment)}" if differs else ""
+        return f"{self.path}.policy{environment_step}.{FIELDS[name]}"
 
 
 @dataclass(frozen=True, slots=True, eq=False)
@@ -126,18 +128,20 @@ class Facts:
     events: tuple[Event, ...] = ()
 
 
-def facts(record: DesignRecord, owner: Owner) -> Facts:
+def collect_facts(record: DesignRecord, owner: Owner) -> Facts:
     """What a record tells, in its own order."""
     owner = replace(owner, criticality=record.overview.criticality or "")
-    return Facts(owner, tuple(_calls(record, owner)), tuple(_topics(record, owner)), tuple(_events(record, owner)))
+    return Facts(
+        owner, tuple(_iter_calls(record, owner)), tuple(_iter_topics(record, owner)), tuple(_iter_events(record, owner))
+    )
 
 
-def other(fact: Fact) -> RelatedPlace:
+def to_related_place(fact: Fact) -> RelatedPlace:
     """A fact as a finding of another integration refers to it."""
     return RelatedPlace(fact.owner.slug, fact.owner.version, fact.owner.state, fact.path)
 
 
-def numbers(policy: Policy) -> Numbers:
+def compute_numbers(policy: Policy) -> Numbers:
     """What a policy comes to, wherever no environment says otherwise."""
     longest = policy.retry.compute_longest_ms()
     return Numbers(
@@ -151,52 +155,52 @@ def numbers(policy: Policy) -> Numbers:
     )
 
 
-def environments(policy: Policy) -> dict[str, dict[str, Any]]:
+def compute_overrides(policy: Policy) -> dict[str, dict[str, Any]]:
     """The numbers that differ, by environment; those without any are left out."""
-    common = numbers(policy)
-    named = dict.fromkeys(each.environment for each in policy.environments if each.environment)
-    found = {name: _differing(common, numbers(policy.inside(name))) for name in named}
-    return {name: differing for name, differing in found.items() if differing}
+    common = compute_numbers(policy)
+    names = dict.fromkeys(overrides.environment for overrides in policy.environments if overrides.environment)
+    by_environment = {name: _diff_numbers(common, compute_numbers(policy.inside(name))) for name in names}
+    return {name: differing for name, differing in by_environment.items() if differing}
 
 
-def _differing(common: Numbers, own: Numbers) -> dict[str, Any]:
+def _diff_numbers(common: Numbers, specific: Numbers) -> dict[str, Any]:
     names = Numbers.__dataclass_fields__
-    return {name: value for name in names if (value := getattr(own, name)) != getattr(common, name)}
+    return {name: value for name in names if (value := getattr(specific, name)) != getattr(common, name)}
 
 
-def _calls(record: DesignRecord, owner: Owner) -> Iterator[Call]:
-    for step, each in zip(pointers.list_item_steps(record.contracts), record.contracts, strict=True):
-        yield _call(each, owner, f"contracts{step}")
+def _iter_calls(record: DesignRecord, owner: Owner) -> Iterator[Call]:
+    for step, contract in zip(pointers.list_item_steps(record.contracts), record.contracts, strict=True):
+        yield _build_call(contract, owner, f"contracts{step}")
 
 
-def _call(contract: Contract, owner: Owner, path: str) -> Call:
+def _build_call(contract: Contract, owner: Owner, path: str) -> Call:
     return Call(
         owner,
         path,
         contract.consumer or "",
         contract.provider or "",
         contract.protocol or "",
-        numbers(contract.policy),
-        environments(contract.policy),
+        compute_numbers(contract.policy),
+        compute_overrides(contract.policy),
     )
 
 
-def _topics(record: DesignRecord, owner: Owner) -> Iterator[Topic]:
-    for step, each in zip(pointers.list_item_steps(record.topics), record.topics, strict=True):
-        kept = None if each.retention is None else to_seconds(each.retention)
+def _iter_topics(record: DesignRecord, owner: Owner) -> Iterator[Topic]:
+    for step, topic in zip(pointers.list_item_steps(record.topics), record.topics, strict=True):
+        retention_seconds = None if topic.retention is None else to_seconds(topic.retention)
         yield Topic(
             owner,
             f"topics{step}",
-            each.name or "",
-            each.broker or "",
-            each.kind or "",
-            each.partitions,
-            each.key or "",
-            kept,
+            topic.name or "",
+            topic.broker or "",
+            topic.kind or "",
+            topic.partitions,
+            topic.key or "",
+            retention_seconds,
         )
 
 
-def _events(record: DesignRecord, owner: Owner) -> Iterator[Event]:
-    for step, each in zip(pointers.list_item_steps(record.events), record.events, strict=True):
-        hashed = hash_schema(each.data_schema) if each.data_schema else ""
-        yield Event(owner, f"events{step}", each.type or "", hashed)
+def _iter_events(record: DesignRecord, owner: Owner) -> Iterator[Event]:
+    for step, event in zip(pointers.list_item_steps(record.events), record.events, strict=True):
+        hashed = hash_schema(event.data_schema) if event.data_schema else ""
+        yield Event(owner, f"events{step}", event.type or "", hashed)

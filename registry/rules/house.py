@@ -17,7 +17,7 @@ MAX_RULES = 200
 Scalar = bool | int | float | str
 
 
-def _number(value: Any) -> float | None:
+def _to_number(value: Any) -> float | None:
     """Read a number, or an ISO 8601 duration as seconds."""
     try:
         return float(to_seconds(value) if str(value).startswith("P") else value)
@@ -25,14 +25,14 @@ def _number(value: Any) -> float | None:
         return None
 
 
-def _limit(value: Scalar) -> Scalar:
-    if _number(value) is None:
+def _validate_limit(value: Scalar) -> Scalar:
+    if _to_number(value) is None:
         raise ValueError("is neither a number nor a duration such as PT15M")
     return value
 
 
 @functools.lru_cache(maxsize=MAX_RULES)
-def _matcher(pattern: str) -> SchemaValidator:
+def _compile_pattern(pattern: str) -> SchemaValidator:
     """Pydantic's regular expressions run in linear time, unlike Python's."""
     try:
         return SchemaValidator(core_schema.str_schema(pattern=pattern))
@@ -40,12 +40,12 @@ def _matcher(pattern: str) -> SchemaValidator:
         raise ValueError("is not a regular expression without look-around or backreferences") from None
 
 
-def _pattern(value: str) -> str:
-    _matcher(value)
+def _validate_pattern(value: str) -> str:
+    _compile_pattern(value)
     return value
 
 
-def _text(value: Any) -> str:
+def _to_text(value: Any) -> str:
     return str(value).lower() if isinstance(value, bool) else str(value)
 
 
@@ -58,9 +58,9 @@ class Condition(BaseModel):
     one_of: list[Scalar] | None = None
     none_of: list[Scalar] = []
     includes: Scalar | None = None
-    min: Annotated[Scalar, AfterValidator(_limit)] | None = None
-    max: Annotated[Scalar, AfterValidator(_limit)] | None = None
-    pattern: Annotated[str, Field(max_length=500), AfterValidator(_pattern)] | None = None
+    min: Annotated[Scalar, AfterValidator(_validate_limit)] | None = None
+    max: Annotated[Scalar, AfterValidator(_validate_limit)] | None = None
+    pattern: Annotated[str, Field(max_length=500), AfterValidator(_validate_pattern)] | None = None
 
     @model_validator(mode="before")
     @classmethod
@@ -69,28 +69,28 @@ class Condition(BaseModel):
             data if isinstance(data, dict) else {"present": True, "one_of": data if isinstance(data, list) else [data]}
         )
 
-    def broken_by(self, value: Any) -> str:
+    def find_problem(self, value: Any) -> str:
         """Say what is wrong with a value, or return "". A missing value only breaks `present`."""
         if value is None:
             return "is missing" if self.present else ""
         if self.present is False:
             return "must not be set"
-        text, number = _text(value), _number(value)
-        low, high = _number(self.min), _number(self.max)
+        text, number = _to_text(value), _to_number(value)
+        low, high = _to_number(self.min), _to_number(self.max)
         demands = (
             (
-                self.one_of is None or text in map(_text, self.one_of),
-                f"be {' or '.join(map(_text, self.one_of or ()))}",
+                self.one_of is None or text in map(_to_text, self.one_of),
+                f"be {' or '.join(map(_to_text, self.one_of or ()))}",
             ),
-            (text not in map(_text, self.none_of), "be something else"),
+            (text not in map(_to_text, self.none_of), "be something else"),
             (low is None or (number is not None and number >= low), f"be at least {self.min}"),
             (high is None or (number is not None and number <= high), f"be at most {self.max}"),
-            (self.pattern is None or _matcher(self.pattern).isinstance_python(text), f"match {self.pattern}"),
+            (self.pattern is None or _compile_pattern(self.pattern).isinstance_python(text), f"match {self.pattern}"),
         )
         return next((f"is {text[:80]}, but must {demand}" for holds, demand in demands if not holds), "")
 
     def is_missing_from(self, values: list[Any]) -> bool:
-        return self.includes is not None and _text(self.includes) not in map(_text, values)
+        return self.includes is not None and _to_text(self.includes) not in map(_to_text, values)
 
 
 class HouseRule(BaseModel):
@@ -106,10 +106,10 @@ class HouseRule(BaseModel):
     require: dict[str, Condition] = Field(min_length=1, max_length=20)
 
     @model_validator(mode="after")
-    def _paths_exist(self) -> Self:
-        part = _part_at(DesignRecord, self.each) if self.each else DesignRecord
+    def _validate_paths(self) -> Self:
+        part = _resolve_part(DesignRecord, self.each) if self.each else DesignRecord
         for path in (*self.when, *self.require):
-            _part_at(DesignRecord if path.startswith("/") else part, path.removeprefix("/"))
+            _resolve_part(DesignRecord if path.startswith("/") else part, path.removeprefix("/"))
         return self
 
 
@@ -119,12 +119,14 @@ class _File(BaseModel):
     rules: list[HouseRule] = Field(max_length=MAX_RULES)
 
 
-def _part_at(part: type[Part] | None, path: str) -> type[Part] | None:
+def _resolve_part(part: type[Part] | None, path: str) -> type[Part] | None:
     for name in path.split("."):
-        known = part.model_fields if part else {}
-        if name not in known:
-            raise ValueError(f"{name[:80]} in {path[:200]} is not a field; here are: {', '.join(known) or 'no fields'}")
-        part = documents.get_part_type(known[name].annotation)
+        fields = part.model_fields if part else {}
+        if name not in fields:
+            raise ValueError(
+                f"{name[:80]} in {path[:200]} is not a field; here are: {', '.join(fields) or 'no fields'}"
+            )
+        part = documents.get_part_type(fields[name].annotation)
     return part
 
 
@@ -139,33 +141,44 @@ def parse(data: Any) -> list[HouseRule]:
 
 
 def check(record: DesignRecord, rules: list[HouseRule]) -> list[Finding]:
-    return list(dict.fromkeys(finding for rule in rules for finding in _findings(record, rule)))
+    return list(dict.fromkeys(finding for rule in rules for finding in _check_rule(record, rule)))
 
 
-def _findings(record: DesignRecord, rule: HouseRule) -> Iterator[Finding]:
+def _check_rule(record: DesignRecord, rule: HouseRule) -> Iterator[Finding]:
     severity = Severity.HINT if rule.severity == "suggestion" else Severity(rule.severity)
     for pointer, part in _walk(record, "", rule.each.split(".") if rule.each else []):
         if part is None or not all(
-            _holds(each, _values(record, part, pointer, path)) for path, each in rule.when.items()
+            _is_met(precondition, _list_values(record, part, pointer, path)) for path, precondition in rule.when.items()
         ):
             continue
         for path, condition in rule.require.items():
-            values = _values(record, part, pointer, path)
-            wrong = [(at, said) for at, value in values if (said := condition.broken_by(value))]
+            values = _list_values(record, part, pointer, path)
+            problems = [
+                (value_pointer, problem)
+                for value_pointer, value in values
+                if (problem := condition.find_problem(value))
+            ]
             if condition.is_missing_from([value for _, value in values]):
-                wrong.append((values[0][0], f"must include {_text(condition.includes)}"))
-            for at, said in wrong:
-                yield Finding(f"house/{rule.id}", severity, at, f"{path.removeprefix('/')} {said}.", rule.message)
+                problems.append((values[0][0], f"must include {_to_text(condition.includes)}"))
+            for value_pointer, problem in problems:
+                yield Finding(
+                    f"house/{rule.id}", severity, value_pointer, f"{path.removeprefix('/')} {problem}.", rule.message
+                )
 
 
-def _holds(condition: Condition, found: list[tuple[str, Any]]) -> bool:
-    values = [value for _, value in found if value is not None or condition.present is False]
-    return not condition.is_missing_from(values) and any(not condition.broken_by(each) for each in values)
+def _is_met(condition: Condition, located_values: list[tuple[str, Any]]) -> bool:
+    values = [value for _, value in located_values if value is not None or condition.present is False]
+    return not condition.is_missing_from(values) and any(not condition.find_problem(value) for value in values)
 
 
-def _values(record: DesignRecord, part: Part, pointer: str, path: str) -> list[tuple[str, Any]]:
-    found = _walk(record, "", path[1:].split(".")) if path.startswith("/") else _walk(part, pointer, path.split("."))
-    return [(at, None if isinstance(value, Part) and not documents.dump(value) else value) for at, value in found]
+def _list_values(record: DesignRecord, part: Part, pointer: str, path: str) -> list[tuple[str, Any]]:
+    located_values = (
+        _walk(record, "", path[1:].split(".")) if path.startswith("/") else _walk(part, pointer, path.split("."))
+    )
+    return [
+        (location, None if isinstance(value, Part) and not documents.dump(value) else value)
+        for location, value in located_values
+    ]
 
 
 def _walk(value: Any, pointer: str, names: list[str]) -> Iterator[tuple[str, Any]]:
@@ -173,8 +186,8 @@ def _walk(value: Any, pointer: str, names: list[str]) -> Iterator[tuple[str, Any
     if value is None or value == ():
         yield pointer, None
     elif isinstance(value, tuple):
-        for step, each in zip(pointers.list_item_steps(value), value, strict=True):
-            yield from _walk(each, pointer + step, names)
+        for step, element in zip(pointers.list_item_steps(value), value, strict=True):
+            yield from _walk(element, pointer + step, names)
     elif names:
         yield from _walk(getattr(value, names[0]), pointers.join(pointer, names[0]), names[1:])
     else:

@@ -4,10 +4,10 @@ from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 
 from ..record.findings import RelatedPlace
-from .across import MAX_OTHERS, Landscape, owners_of, route
-from .chains import LIMITLESS, Network, Worst
-from .facts import EVERYWHERE, Call, Event, Fact, Facts, Topic, other
-from .retry import listing
+from .across import MAX_OTHERS, Landscape, format_owners, format_route
+from .chains import LIMITLESS, Network, WorstChain
+from .facts import EVERYWHERE, Call, Event, Fact, Facts, Topic, to_related_place
+from .retry import join_with_and
 
 MAX_CALLS = 30
 """Changed contracts looked at."""
@@ -24,158 +24,176 @@ class Impact:
     others: tuple[RelatedPlace, ...] = ()
 
 
-def impact(before: Facts, after: Facts, elsewhere: Facts, *, is_whole: bool = True) -> list[Impact]:
+def assess_impact(before: Facts, after: Facts, elsewhere: Facts, *, is_complete: bool = True) -> list[Impact]:
     """What others will notice once `after` is in force instead of `before`; `elsewhere` is what they say now."""
-    was, now = (_landscape(own, elsewhere) for own in (before, after))
-    least = "" if is_whole else "at least "
-    found: list[Impact] = []
-    for old, new in _changed(before.calls, after.calls)[:MAX_CALLS]:
-        for environment in _environments(old, new):
-            networks = _inside(was, environment), _inside(now, environment)
+    old_landscape, new_landscape = (_build_landscape(facts, elsewhere) for facts in (before, after))
+    qualifier = "" if is_complete else "at least "
+    impacts: list[Impact] = []
+    for old, new in _list_changed_calls(before.calls, after.calls)[:MAX_CALLS]:
+        for environment in _list_environments(old, new):
+            networks = _get_network(old_landscape, environment), _get_network(new_landscape, environment)
             suffix = f" in {environment}" if environment else ""
-            found += [
-                *_chains(*networks, old, new, suffix, least),
-                *_waiting(networks[1], old, new, environment),
-                *_limits(*networks, old, new, suffix, least),
+            impacts += [
+                *_assess_chains(*networks, old, new, suffix, qualifier),
+                *_assess_timeouts(networks[1], old, new, environment),
+                *_assess_limits(*networks, old, new, suffix, qualifier),
             ]
-    found += _topics(before.topics, after.topics, elsewhere.topics)
-    found += _events(before.events, after.events, elsewhere.events)
-    return list({each.text: each for each in found}.values())
+    impacts += _assess_topics(before.topics, after.topics, elsewhere.topics)
+    impacts += _assess_events(before.events, after.events, elsewhere.events)
+    return list({entry.text: entry for entry in impacts}.values())
 
 
-def _landscape(own: Facts, elsewhere: Facts) -> Landscape:
-    return Landscape([*own.calls, *elsewhere.calls], [], [])
+def _build_landscape(facts: Facts, elsewhere: Facts) -> Landscape:
+    return Landscape([*facts.calls, *elsewhere.calls], [], [])
 
 
-def _inside(landscape: Landscape, environment: str) -> Network:
+def _get_network(landscape: Landscape, environment: str) -> Network:
     """The calls in an environment; as everywhere where nothing differs there."""
-    return next((each for each in landscape.networks if each.environment == environment), landscape.networks[0])
-
-
-def _changed(before: Iterable[Call], after: Iterable[Call]) -> list[tuple[Call | None, Call | None]]:
-    """The calls that are no more what they were, each as it was and as it is now."""
-    old = {each.path: each for each in before if each.is_call}
-    new = {each.path: each for each in after if each.is_call}
-    pairs = [(old.get(path), new.get(path)) for path in {**new, **old}]
-    return [(one, other) for one, other in pairs if one is None or other is None or _said(one) != _said(other)]
-
-
-def _said(call: Call) -> tuple[object, ...]:
-    return call.consumer, call.provider, call.numbers, call.environments
-
-
-def _environments(old: Call | None, new: Call | None) -> list[str]:
-    """Everywhere first, then where either says something else."""
-    differing = {name for each in (old, new) if each is not None for name in each.environments}
-    return [EVERYWHERE, *sorted(differing)]
-
-
-def _verdict(old: int, new: int) -> str:
-    return "worse" if new > old else "better" if new < old else "neutral"
-
-
-def _chains(
-    was: Network, now: Network, old: Call | None, new: Call | None, suffix: str, least: str
-) -> Iterator[Impact]:
-    """How many calls one at the top becomes, where it goes through this one and another integration's."""
-    before, after = _worst(was, old), _worst(now, new)
-    told = after or before
-    ways = {route(each.calls) for each in (before, after) if each is not None}
-    if told is None or len(told.calls) == 1:
-        return
-    one, other = (each.product if each is not None else 1 for each in (before, after))
-    if one == other and len(ways) == 1:
-        return
-    last, first = told.calls[-1].provider, told.calls[0].consumer
-    yield Impact(
-        f"One call that {first} makes can become {least}{other:,} of {last}{suffix}, {_before(one)}: "
-        f"{route(told.calls)}.",
-        _verdict(one, other),
-        _others(told.calls, (old, new)),
+    return next(
+        (network for network in landscape.networks if network.environment == environment), landscape.networks[0]
     )
 
 
-def _before(count: int) -> str:
+def _list_changed_calls(before: Iterable[Call], after: Iterable[Call]) -> list[tuple[Call | None, Call | None]]:
+    """The calls that are no more what they were, each as it was and as it is now."""
+    old = {call.path: call for call in before if call.is_call}
+    new = {call.path: call for call in after if call.is_call}
+    pairs = [(old.get(path), new.get(path)) for path in {**new, **old}]
+    return [
+        (old_call, new_call)
+        for old_call, new_call in pairs
+        if old_call is None or new_call is None or _get_comparison_key(old_call) != _get_comparison_key(new_call)
+    ]
+
+
+def _get_comparison_key(call: Call) -> tuple[object, ...]:
+    return call.consumer, call.provider, call.numbers, call.environments
+
+
+def _list_environments(old: Call | None, new: Call | None) -> list[str]:
+    """Everywhere first, then where either says something else."""
+    differing = {name for call in (old, new) if call is not None for name in call.environments}
+    return [EVERYWHERE, *sorted(differing)]
+
+
+def _judge(old: int, new: int) -> str:
+    return "worse" if new > old else "better" if new < old else "neutral"
+
+
+def _assess_chains(
+    old_network: Network, new_network: Network, old: Call | None, new: Call | None, suffix: str, qualifier: str
+) -> Iterator[Impact]:
+    """How many calls one at the top becomes, where it goes through this one and another integration's."""
+    before, after = _find_worst_chain(old_network, old), _find_worst_chain(new_network, new)
+    chain = after or before
+    routes = {format_route(worst.calls) for worst in (before, after) if worst is not None}
+    if chain is None or len(chain.calls) == 1:
+        return
+    old_count, new_count = (worst.product if worst is not None else 1 for worst in (before, after))
+    if old_count == new_count and len(routes) == 1:
+        return
+    last, first = chain.calls[-1].provider, chain.calls[0].consumer
+    yield Impact(
+        f"One call that {first} makes can become {qualifier}{new_count:,} of {last}{suffix}, {_format_previous_count(old_count)}: "
+        f"{format_route(chain.calls)}.",
+        _judge(old_count, new_count),
+        _list_related_places(chain.calls, (old, new)),
+    )
+
+
+def _format_previous_count(count: int) -> str:
     return f"{count:,} before" if count > 1 else "one before"
 
 
-def _worst(network: Network, call: Call | None) -> Worst | None:
+def _find_worst_chain(network: Network, call: Call | None) -> WorstChain | None:
     return None if call is None else network.worst(call, above=1)
 
 
-def _waiting(now: Network, old: Call | None, new: Call | None, environment: str) -> Iterator[Impact]:
+def _assess_timeouts(network: Network, old: Call | None, new: Call | None, environment: str) -> Iterator[Impact]:
     """Who waits above for less than this call may take now, or no longer does."""
     if new is None:
         return
-    takes, took = new.inside(environment).ends_ms, old.inside(environment).ends_ms if old is not None else None
-    if takes is None or takes == took:
+    new_ms, old_ms = new.inside(environment).ends_ms, old.inside(environment).ends_ms if old is not None else None
+    if new_ms is None or new_ms == old_ms:
         return
-    longest = max(takes, took or 0)
-    for waits, way in now.impatient_above(new, below_ms=longest)[:MAX_CALLERS]:
+    longest = max(new_ms, old_ms or 0)
+    for timeout_ms, chain in network.list_impatient_callers(new, below_ms=longest)[:MAX_CALLERS]:
         suffix = f" in {environment}" if environment else ""
-        before = "" if took is None else f", {took:,} ms before"
+        before = "" if old_ms is None else f", {old_ms:,} ms before"
         yield Impact(
-            f"{way[0].consumer} waits {waits:,} ms for {way[0].provider}; this call may take {takes:,} ms"
-            f"{suffix}{before}: {route(way)}.",
-            "neutral" if took is None else _verdict(took, takes),
-            _others(way, (old, new)),
+            f"{chain[0].consumer} waits {timeout_ms:,} ms for {chain[0].provider}; this call may take {new_ms:,} ms"
+            f"{suffix}{before}: {format_route(chain)}.",
+            "neutral" if old_ms is None else _judge(old_ms, new_ms),
+            _list_related_places(chain, (old, new)),
         )
 
 
-def _limits(
-    was: Network, now: Network, old: Call | None, new: Call | None, suffix: str, least: str
+def _assess_limits(
+    old_network: Network, new_network: Network, old: Call | None, new: Call | None, suffix: str, qualifier: str
 ) -> Iterator[Impact]:
     """What all who share a provider may send it together, and what it accepts."""
-    for provider in dict.fromkeys(each.provider for each in (new, old) if each is not None):
-        before, after = was.limit_of(provider), now.limit_of(provider)
-        sharing = [each for each in {**before.sharing, **after.sharing} if each not in (old, new)]
+    for provider in dict.fromkeys(call.provider for call in (new, old) if call is not None):
+        before, after = old_network.get_limit(provider), new_network.get_limit(provider)
+        sharing = [call for call in {**before.sharing, **after.sharing} if call not in (old, new)]
         if not sharing or (before.total, before.accepted) == (after.total, after.accepted):
             continue
         accepts = "" if after.accepted == LIMITLESS else f"; it accepts {after.accepted:,}"
         lowered = before.accepted != after.accepted and before.accepted != LIMITLESS
         accepted = f", {before.accepted:,} before" if accepts and lowered else ""
         yield Impact(
-            f"All consumers of {provider} together may send {least}{after.total:,} calls a minute{suffix}, "
-            f"{before.total:,} before{accepts}{accepted}. The others: {owners_of(sharing)}.",
-            _verdict(before.total - before.accepted, after.total - after.accepted),
-            _others(sharing, (old, new)),
+            f"All consumers of {provider} together may send {qualifier}{after.total:,} calls a minute{suffix}, "
+            f"{before.total:,} before{accepts}{accepted}. The others: {format_owners(sharing)}.",
+            _judge(before.total - before.accepted, after.total - after.accepted),
+            _list_related_places(sharing, (old, new)),
         )
 
 
-def _topics(before: Iterable[Topic], after: Iterable[Topic], elsewhere: Iterable[Topic]) -> Iterator[Impact]:
-    old, new = ({each.name: each for each in own if each.name} for own in (before, after))
+def _assess_topics(before: Iterable[Topic], after: Iterable[Topic], elsewhere: Iterable[Topic]) -> Iterator[Impact]:
+    old, new = ({topic.name: topic for topic in side if topic.name} for side in (before, after))
     for name in dict.fromkeys([*new, *old]):
-        aspects = _aspects(old.get(name), new.get(name))
-        theirs = [each for each in elsewhere if each.name == name]
-        if aspects and theirs:
+        aspects = _describe_topic_change(old.get(name), new.get(name))
+        other_topics = [topic for topic in elsewhere if topic.name == name]
+        if aspects and other_topics:
             yield Impact(
-                f"The topic {name} is also used by {owners_of(theirs)}: {aspects}.", "neutral", _others(theirs, ())
+                f"The topic {name} is also used by {format_owners(other_topics)}: {aspects}.",
+                "neutral",
+                _list_related_places(other_topics, ()),
             )
 
 
-def _aspects(old: Topic | None, new: Topic | None) -> str:
+def _describe_topic_change(old: Topic | None, new: Topic | None) -> str:
     if old is None:
         return "it is new here"
     if new is None:
         return "it is no longer here"
     fields = ("broker", "kind", "partitions", "key", "retention_seconds")
-    changed = [each.removesuffix("_seconds") for each in fields if getattr(old, each) != getattr(new, each)]
-    return f"its {listing(changed)} {'changes' if len(changed) == 1 else 'change'} here" if changed else ""
+    changed = [field.removesuffix("_seconds") for field in fields if getattr(old, field) != getattr(new, field)]
+    return f"its {join_with_and(changed)} {'changes' if len(changed) == 1 else 'change'} here" if changed else ""
 
 
-def _events(before: Iterable[Event], after: Iterable[Event], elsewhere: Iterable[Event]) -> Iterator[Impact]:
-    old, new = ({each.type: each for each in own if each.type} for own in (before, after))
+def _assess_events(before: Iterable[Event], after: Iterable[Event], elsewhere: Iterable[Event]) -> Iterator[Impact]:
+    old, new = ({event.type: event for event in side if event.type} for side in (before, after))
     for kind in dict.fromkeys([*new, *old]):
-        one, other = old.get(kind), new.get(kind)
-        theirs = [each for each in elsewhere if each.type == kind]
-        if not theirs or (one and other and one.schema_hash == other.schema_hash):
+        old_event, new_event = old.get(kind), new.get(kind)
+        other_events = [event for event in elsewhere if event.type == kind]
+        if not other_events or (old_event and new_event and old_event.schema_hash == new_event.schema_hash):
             continue
-        change = "its schema changes here" if one and other else "it is new here" if other else "it is no longer here"
-        yield Impact(f"The event {kind} is also used by {owners_of(theirs)}: {change}.", "neutral", _others(theirs, ()))
+        change = (
+            "its schema changes here"
+            if old_event and new_event
+            else "it is new here"
+            if new_event
+            else "it is no longer here"
+        )
+        yield Impact(
+            f"The event {kind} is also used by {format_owners(other_events)}: {change}.",
+            "neutral",
+            _list_related_places(other_events, ()),
+        )
 
 
-def _others(facts: Iterable[Fact], own: tuple[Fact | None, ...]) -> tuple[RelatedPlace, ...]:
+def _list_related_places(facts: Iterable[Fact], own_facts: tuple[Fact | None, ...]) -> tuple[RelatedPlace, ...]:
     """The first place in each other integration."""
-    slugs = {each.owner.slug for each in own if each is not None}
-    found = {each.owner.slug: other(each) for each in reversed(list(facts)) if each.owner.slug not in slugs}
-    return tuple(reversed(found.values()))[:MAX_OTHERS]
+    slugs = {fact.owner.slug for fact in own_facts if fact is not None}
+    places = {fact.owner.slug: to_related_place(fact) for fact in reversed(list(facts)) if fact.owner.slug not in slugs}
+    return tuple(reversed(places.values()))[:MAX_OTHERS]

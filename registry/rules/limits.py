@@ -3,13 +3,13 @@
 from ..record.contracts import HTTP
 from ..record.findings import Severity
 from ..record.policy import Policy, RateLimit
-from .base import Place, Said, rule
+from .base import Place, RuleResults, rule
 
 REJECTIONS = ("reject_with_retry_after", "reject_immediately", "reject_and_contact_support")
 
 
 @rule("burst-below-rate", Severity.WARNING, "The burst limit keeps the rate from being reached", on=RateLimit)
-def burst_below_rate(place: Place[RateLimit]) -> Said:
+def check_burst_below_rate(place: Place[RateLimit]) -> RuleResults:
     """The calls allowed in 60 seconds at the burst limit must add up to at least the limit per minute. Otherwise the
     limit per minute can never be reached.
 
@@ -19,17 +19,17 @@ def burst_below_rate(place: Place[RateLimit]) -> Said:
     """
     limit = place.part
     if limit.burst_per_second is not None and limit.requests_per_minute is not None:
-        most = limit.burst_per_second * 60
-        if most < limit.requests_per_minute:
+        max_per_minute = limit.burst_per_second * 60
+        if max_per_minute < limit.requests_per_minute:
             yield (
                 "burst_per_second",
-                f"{limit.burst_per_second:,} a second are {most:,} a minute, below {limit.requests_per_minute:,}.",
+                f"{limit.burst_per_second:,} a second are {max_per_minute:,} a minute, below {limit.requests_per_minute:,}.",
                 f"Use {-(-limit.requests_per_minute // 60):,} or more.",
             )
 
 
 @rule("burst-above-rate", Severity.WARNING, "The burst limit can never be reached", on=RateLimit)
-def burst_above_rate(place: Place[RateLimit]) -> Said:
+def check_burst_above_rate(place: Place[RateLimit]) -> RuleResults:
     """If the burst limit per second is higher than the limit per minute, it never has an effect.
 
     Bad: 60 a minute and 100 a second. Good: 60 a minute and 10 a second.
@@ -47,7 +47,7 @@ def burst_above_rate(place: Place[RateLimit]) -> Said:
 
 
 @rule("quota-unreachable", Severity.WARNING, "The daily quota can never be reached", on=RateLimit)
-def quota_unreachable(place: Place[RateLimit]) -> Said:
+def check_quota_unreachable(place: Place[RateLimit]) -> RuleResults:
     """A day has 1,440 minutes. A daily quota above 1,440 times the limit per minute never has an effect.
 
     Bad: 600 a minute (864,000 a day at most) and a quota of 1,000,000. Good: a quota of 500,000.
@@ -56,17 +56,17 @@ def quota_unreachable(place: Place[RateLimit]) -> Said:
     """
     limit = place.part
     if limit.daily_quota is not None and limit.requests_per_minute is not None:
-        most = limit.requests_per_minute * 1_440
-        if limit.daily_quota > most:
+        max_per_day = limit.requests_per_minute * 1_440
+        if limit.daily_quota > max_per_day:
             yield (
                 "daily_quota",
-                f"{limit.requests_per_minute:,} a minute are {most:,} a day; the quota is {limit.daily_quota:,}.",
-                f"Use less than {most:,}, or leave the quota out.",
+                f"{limit.requests_per_minute:,} a minute are {max_per_day:,} a day; the quota is {limit.daily_quota:,}.",
+                f"Use less than {max_per_day:,}, or leave the quota out.",
             )
 
 
 @rule("quota-in-minutes", Severity.WARNING, "Daily quota used up within an hour", on=RateLimit)
-def quota_in_minutes(place: Place[RateLimit]) -> Said:
+def check_quota_in_minutes(place: Place[RateLimit]) -> RuleResults:
     """If the quota is used up in less than an hour at the allowed rate, the consumer can't call the provider for the
     rest of the day.
 
@@ -87,7 +87,7 @@ def quota_in_minutes(place: Place[RateLimit]) -> Said:
 
 
 @rule("quota-below-load", Severity.WARNING, "The daily quota is less than a day's ordinary traffic", on=RateLimit)
-def quota_below_load(place: Place[RateLimit]) -> Said:
+def check_quota_below_load(place: Place[RateLimit]) -> RuleResults:
     """The quota must allow eight hours of the expected traffic. Otherwise it is used up on a normal working day.
 
     Bad: 120 calls a minute expected (57,600 in eight hours) and a quota of 50,000. Good: a quota of 100,000.
@@ -104,7 +104,7 @@ def quota_below_load(place: Place[RateLimit]) -> Said:
 
 
 @rule("limit-below-load", Severity.ERROR, "Ordinary traffic is refused", on=RateLimit)
-def limit_below_load(place: Place[RateLimit]) -> Said:
+def check_limit_below_load(place: Place[RateLimit]) -> RuleResults:
     """The limit per minute must allow the traffic of a normal day. Otherwise calls are refused although nothing is
     wrong.
 
@@ -122,7 +122,7 @@ def limit_below_load(place: Place[RateLimit]) -> Said:
 
 
 @rule("limit-above-provider", Severity.ERROR, "More is allowed than the provider accepts", on=RateLimit)
-def limit_above_provider(place: Place[RateLimit]) -> Said:
+def check_limit_above_provider(place: Place[RateLimit]) -> RuleResults:
     """The consumer's limit should stop calls before the provider refuses them. If it is higher than the provider's
     limit, it never has an effect.
 
@@ -140,7 +140,7 @@ def limit_above_provider(place: Place[RateLimit]) -> Said:
 
 
 @rule("retries-above-provider", Severity.WARNING, "With its retries it exceeds the provider's limit", on=Policy)
-def retries_above_provider(place: Place[Policy]) -> Said:
+def check_retries_above_provider(place: Place[Policy]) -> RuleResults:
     """When calls fail, each is made several times. The provider counts all attempts and refuses some with 429, which
     causes even more retries.
 
@@ -160,7 +160,7 @@ def retries_above_provider(place: Place[Policy]) -> Said:
 
 
 @rule("limit-unhandled", Severity.WARNING, "429 is not handled", on=RateLimit)
-def limit_unhandled(place: Place[RateLimit]) -> Said:
+def check_limit_unhandled(place: Place[RateLimit]) -> RuleResults:
     """Calls beyond the limit get 429. If the error table doesn't state what to do then, the consumer treats 429 like
     any other error and may retry immediately.
 
@@ -179,7 +179,7 @@ def limit_unhandled(place: Place[RateLimit]) -> Said:
 
 
 @rule("wait-above-total", Severity.HINT, "Calls may wait longer than their timeout", on=Policy)
-def wait_above_total(place: Place[Policy]) -> Said:
+def check_wait_above_total(place: Place[Policy]) -> RuleResults:
     """The time a call waits for a free slot is part of its total timeout. With a limit per minute, the wait can be up
     to 60 seconds.
 

@@ -7,7 +7,7 @@ from ..record import DesignRecord
 from ..record.base import format_duration, to_seconds
 from ..record.findings import Severity
 from ..record.monitoring import AlertRoute, Metric, Monitoring, Tracing
-from .base import Place, Said, rule
+from .base import Place, RuleResults, rule
 
 KEY_METRICS = {
     "requests": ("SABF", r"request|message|file"),
@@ -27,7 +27,7 @@ _COMMON_WORDS = frozenset(
 
 
 @rule("latency-alert-never", Severity.WARNING, "The latency alert can never fire", on=Metric)
-def latency_alert_never(place: Place[Metric]) -> Said:
+def check_latency_alert_never(place: Place[Metric]) -> RuleResults:
     """A call that takes longer than its timeout counts as failed, not as slow. A latency alert above the timeout never
     fires.
 
@@ -38,30 +38,33 @@ def latency_alert_never(place: Place[Metric]) -> Said:
     metric = place.part
     if metric.threshold is None or metric.condition != "above" or not _is_latency(metric):
         return
-    timeouts = [each.policy.timeouts for each in place.record.contracts]
-    longest = [limit for each in timeouts if (limit := each.total_ms or each.read_ms) is not None]
-    threshold = Decimal(metric.threshold) * (1_000 if _unit(metric) == "s" else 1)
-    if longest and threshold > max(longest):
+    timeouts = [contract.policy.timeouts for contract in place.record.contracts]
+    limits = [limit for timeout in timeouts if (limit := timeout.total_ms or timeout.read_ms) is not None]
+    threshold = Decimal(metric.threshold) * (1_000 if _get_unit(metric) == "s" else 1)
+    if limits and threshold > max(limits):
         yield (
             "threshold",
-            f"The alert waits for more than {threshold:,f} ms, but every call ends after {max(longest):,} ms.",
-            f"Use less than {max(longest):,} ms.",
+            f"The alert waits for more than {threshold:,f} ms, but every call ends after {max(limits):,} ms.",
+            f"Use less than {max(limits):,} ms.",
         )
 
 
 def _is_latency(metric: Metric) -> bool:
-    return re.search(r"latency|duration", metric.name or "", re.IGNORECASE) is not None and _unit(metric) in ("ms", "s")
+    return re.search(r"latency|duration", metric.name or "", re.IGNORECASE) is not None and _get_unit(metric) in (
+        "ms",
+        "s",
+    )
 
 
-def _unit(metric: Metric) -> str:
-    stated = (metric.unit or "").lower()
-    if stated in ("ms", "milliseconds") or (not stated and (metric.name or "").endswith("_ms")):
+def _get_unit(metric: Metric) -> str:
+    unit = (metric.unit or "").lower()
+    if unit in ("ms", "milliseconds") or (not unit and (metric.name or "").endswith("_ms")):
         return "ms"
-    return "s" if stated in ("s", "seconds") or (not stated and (metric.name or "").endswith("_seconds")) else stated
+    return "s" if unit in ("s", "seconds") or (not unit and (metric.name or "").endswith("_seconds")) else unit
 
 
 @rule("dead-letter-page", Severity.WARNING, "Alert on a single dead letter", on=Metric)
-def dead_letter_page(place: Place[Metric]) -> Said:
+def check_dead_letter_page(place: Place[Metric]) -> RuleResults:
     """A single dead letter can wait until the next day, but a hundred may be an outage. If every dead letter raises an
     urgent alert, people start to ignore it.
 
@@ -82,7 +85,7 @@ def dead_letter_page(place: Place[Metric]) -> Said:
 
 
 @rule("error-alert-below-promise", Severity.WARNING, "Alert below the agreed error rate", on=Metric)
-def error_alert_below_promise(place: Place[Metric]) -> Said:
+def check_error_alert_below_promise(place: Place[Metric]) -> RuleResults:
     """The service levels state how many calls may fail. An alert below that rate fires for errors that both sides
     accepted, and people start to ignore it.
 
@@ -103,7 +106,7 @@ def error_alert_below_promise(place: Place[Metric]) -> Said:
 
 
 @rule("alert-after-rto", Severity.WARNING, "Alert later than the recovery time", on=Metric)
-def alert_after_rto(place: Place[Metric]) -> Said:
+def check_alert_after_rto(place: Place[Metric]) -> RuleResults:
     """The RTO is the longest acceptable outage. If the alert waits just as long, there is no time left to fix the
     problem.
 
@@ -124,7 +127,7 @@ def alert_after_rto(place: Place[Metric]) -> Said:
 
 
 @rule("circuit-alert-never", Severity.HINT, "Alert waits longer than the breaker is open", on=Metric)
-def circuit_alert_never(place: Place[Metric]) -> Said:
+def check_circuit_alert_never(place: Place[Metric]) -> RuleResults:
     """After the open duration, a breaker lets a trial call through and briefly reports “half-open”. The registry's
     alert counts that as open. An alert of your own that requires “open” for longer than that never fires.
 
@@ -133,8 +136,8 @@ def circuit_alert_never(place: Place[Metric]) -> Said:
     If you only use the generated alerts, no change is needed. Otherwise, use less than the open duration.
     """
     metric = place.part
-    opened = [each.policy.circuit_breaker.open_seconds for each in place.record.contracts]
-    longest = max((each for each in opened if each is not None), default=None)
+    open_durations = [contract.policy.circuit_breaker.open_seconds for contract in place.record.contracts]
+    longest = max((duration for duration in open_durations if duration is not None), default=None)
     if metric.lasting is None or longest is None or metric.condition != "equals":
         return
     if re.search(r"circuit|breaker", metric.name or "", re.IGNORECASE) and to_seconds(metric.lasting) > longest:
@@ -146,7 +149,7 @@ def circuit_alert_never(place: Place[Metric]) -> Said:
 
 
 @rule("counter-alert", Severity.WARNING, "Alert on a counter", on=Metric)
-def counter_alert(place: Place[Metric]) -> Said:
+def check_counter_alert(place: Place[Metric]) -> RuleResults:
     """A counter only increases until the process restarts. An alert above a threshold fires at some point and never
     ends.
 
@@ -164,7 +167,7 @@ def counter_alert(place: Place[Metric]) -> Said:
 
 
 @rule("metric-name-form", Severity.ERROR, "Not a metric name", on=Metric)
-def metric_name_form(place: Place[Metric]) -> Said:
+def check_metric_name_form(place: Place[Metric]) -> RuleResults:
     """Names of Prometheus metrics contain only letters, digits and underscores. With any other name, Prometheus refuses
     the whole rule file.
 
@@ -178,7 +181,7 @@ def metric_name_form(place: Place[Metric]) -> Said:
 
 
 @rule("metric-histogram-p99", Severity.HINT, "A histogram named after one percentile", on=Metric)
-def metric_histogram_p99(place: Place[Metric]) -> Said:
+def check_metric_histogram_p99(place: Place[Metric]) -> RuleResults:
     """All percentiles can be calculated from a histogram, so its name shouldn't contain one of them.
 
     Example: histogram integration_x_latency_p99_ms. Better: histogram integration_latency_seconds, and a rule that
@@ -196,7 +199,7 @@ def metric_histogram_p99(place: Place[Metric]) -> Said:
 
 
 @rule("metric-unit-abbreviated", Severity.HINT, "Non-standard unit in a metric name", on=Metric)
-def metric_unit_abbreviated(place: Place[Metric]) -> Said:
+def check_metric_unit_abbreviated(place: Place[Metric]) -> RuleResults:
     """Prometheus metrics use base units with their full names, such as seconds and bytes. Dashboards made for these
     units show a metric in milliseconds a thousand times too large.
 
@@ -206,14 +209,14 @@ def metric_unit_abbreviated(place: Place[Metric]) -> Said:
     rule publishes it.
     """
     name = place.part.name or ""
-    found = re.search(r"_(ms|millis(?:econds)?|us|kb|mb|kib|mib|mins?|minutes)(?:_|$)", name, re.IGNORECASE)
-    if found:
-        base = "bytes" if found[1].lower().endswith("b") else "seconds"
-        yield "name", f"{name} counts in {found[1]}, not in {base}.", f"Use {base}, if the name can still be changed."
+    match = re.search(r"_(ms|millis(?:econds)?|us|kb|mb|kib|mib|mins?|minutes)(?:_|$)", name, re.IGNORECASE)
+    if match:
+        base = "bytes" if match[1].lower().endswith("b") else "seconds"
+        yield "name", f"{name} counts in {match[1]}, not in {base}.", f"Use {base}, if the name can still be changed."
 
 
 @rule("metric-of-one-integration", Severity.HINT, "A metric name for each integration", on=Monitoring)
-def metric_of_one_integration(place: Place[Monitoring]) -> Said:
+def check_metric_of_one_integration(place: Place[Monitoring]) -> RuleResults:
     """If the metric's name contains the integration, every integration needs its own rules and dashboards. With a
     label, they can share them.
 
@@ -221,25 +224,29 @@ def metric_of_one_integration(place: Place[Monitoring]) -> Said:
 
     If these names are agreed, no change is needed: the generated recording rules publish them.
     """
-    sides = {word for each in place.record.parties for word in _words(each.system or "")}
-    named = [each.name for each in place.part.metrics if each.name and sides & set(_words(each.name))]
-    if named:
-        count = f"{len(named)} metrics carry" if len(named) > 1 else "A metric carries"
+    party_words = {word for party in place.record.parties for word in _list_distinctive_words(party.system or "")}
+    metric_names = [
+        metric.name
+        for metric in place.part.metrics
+        if metric.name and party_words & set(_list_distinctive_words(metric.name))
+    ]
+    if metric_names:
+        count = f"{len(metric_names)} metrics carry" if len(metric_names) > 1 else "A metric carries"
         yield (
             "metrics",
-            f"{count} a party's name, such as {named[0][:100]}.",
+            f"{count} a party's name, such as {metric_names[0][:100]}.",
             "Use one name for all integrations, and a label for each.",
         )
 
 
-def _words(name: str) -> list[str]:
+def _list_distinctive_words(name: str) -> list[str]:
     """The words of a name that tell it from others, in the singular."""
     words = re.split(r"[^a-z0-9]+", name.lower())
     return [word.removesuffix("s") for word in words if len(word) > 3 and word not in _COMMON_WORDS]
 
 
 @rule("key-metric-missing", Severity.HINT, "A key metric is missing", on=Monitoring)
-def key_metric_missing(place: Place[Monitoring]) -> Said:
+def check_key_metric_missing(place: Place[Monitoring]) -> RuleResults:
     """Calls need metrics for requests, error rate, latency and open circuits; messages also need dead letters and
     consumer lag. Without them, users notice problems first.
 
@@ -257,7 +264,7 @@ def key_metric_missing(place: Place[Monitoring]) -> Said:
 
 
 @rule("alert-without-route", Severity.WARNING, "Alerts without a route", on=Monitoring)
-def alert_without_route(place: Place[Monitoring]) -> Said:
+def check_alert_without_route(place: Place[Monitoring]) -> RuleResults:
     """Metrics raise alerts here, but there is no alert route, so no one is notified.
 
     Bad: circuit open is critical, no alert routes. Good: circuit breaker open by PagerDuty to checkout-on-call.
@@ -270,7 +277,7 @@ def alert_without_route(place: Place[Monitoring]) -> Said:
 
 
 @rule("nobody-woken", Severity.WARNING, "Critical alerts without a pager", on=DesignRecord)
-def nobody_woken(place: Place[DesignRecord]) -> Said:
+def check_nobody_woken(place: Place[DesignRecord]) -> RuleResults:
     """If a critical integration fails at night, someone must be called. E-mail and chat messages may not be read until
     the morning.
 
@@ -289,7 +296,7 @@ def nobody_woken(place: Place[DesignRecord]) -> Said:
 
 
 @rule("alert-target-form", Severity.WARNING, "Invalid alert recipient", on=AlertRoute)
-def alert_target_form(place: Place[AlertRoute]) -> Said:
+def check_alert_target_form(place: Place[AlertRoute]) -> RuleResults:
     """An e-mail alert needs an e-mail address, and a webhook needs a URL. Otherwise the alert never arrives.
 
     Bad: e-mail to checkout; webhook to ops. Good: checkout@example.com; https://alerts.example.com/hook.
@@ -306,7 +313,7 @@ def alert_target_form(place: Place[AlertRoute]) -> Said:
 
 
 @rule("traceparent-missing", Severity.WARNING, "Traces are not continued", on=Tracing)
-def traceparent_missing(place: Place[Tracing]) -> Said:
+def check_traceparent_missing(place: Place[Tracing]) -> RuleResults:
     """Tracing tools connect the calls of both sides by the W3C header traceparent. Without it, each side has separate
     traces.
 

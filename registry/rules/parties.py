@@ -15,16 +15,16 @@ from ..record.parties import Party
 from ..record.policy import EnvironmentPolicy
 from ..record.testing import TestEnvironment
 from ..record.topics import Topic
-from .base import Place, Said, rule
+from .base import Place, RuleResults, rule
 
 
-def systems(record: DesignRecord) -> set[str]:
+def get_systems(record: DesignRecord) -> set[str]:
     """The systems the record binds."""
     return {party.system for party in record.parties if party.system}
 
 
 @rule("key-twice", Severity.ERROR, "Duplicate name", on=DesignRecord)
-def key_twice(place: Place[DesignRecord]) -> Said:
+def check_key_twice(place: Place[DesignRecord]) -> RuleResults:
     """Items of a list are identified by their names, which are used for live settings, comments and changes. If two
     have the same name, only the first is found.
 
@@ -33,26 +33,26 @@ def key_twice(place: Place[DesignRecord]) -> Said:
     Rename one of them.
     """
     for pointer, part in pointers.walk(place.record):
-        for name in _lists(type(part)):
-            for key in _repeated(getattr(part, name)):
+        for name in _get_list_fields(type(part)):
+            for key in _find_duplicate_keys(getattr(part, name)):
                 yield pointers.join(pointer, name), f"{key[:100]} is used twice.", "Rename or merge them."
 
 
 @cache
-def _lists(part: type[Part]) -> tuple[str, ...]:
+def _get_list_fields(part: type[Part]) -> tuple[str, ...]:
     return tuple(
         name for name, info in part.model_fields.items() if get_part_type(info.annotation) and info.default == ()
     )
 
 
-def _repeated(value: tuple[Part, ...]) -> Iterator[str]:
+def _find_duplicate_keys(parts: tuple[Part, ...]) -> Iterator[str]:
     # One condition may go to two addresses of one channel.
-    keys = Counter(each.item_key for each in value if not isinstance(each, AlertRoute))
+    keys = Counter(part.item_key for part in parts if not isinstance(part, AlertRoute))
     yield from (key for key, count in keys.items() if key is not None and count > 1)
 
 
 @rule("contract-party-unknown", Severity.ERROR, "Contract names a system that is not a party", on=Contract)
-def contract_party_unknown(place: Place[Contract]) -> Said:
+def check_contract_party_unknown(place: Place[Contract]) -> RuleResults:
     """The team leads of the parties sign the design record. If a contract names a system that is not a party, its team
     is never asked.
 
@@ -61,15 +61,15 @@ def contract_party_unknown(place: Place[Contract]) -> Said:
 
     Add the party or correct the contract.
     """
-    known = systems(place.record)
+    party_systems = get_systems(place.record)
     for name in ("consumer", "provider"):
         system = getattr(place.part, name)
-        if system is not None and known and system not in known:
+        if system is not None and party_systems and system not in party_systems:
             yield name, f"{system} is not a party of this integration.", "Add it to the parties, or correct the name."
 
 
 @rule("contract-role-differs", Severity.WARNING, "Consumer and provider are swapped", on=Contract)
-def contract_role_differs(place: Place[Contract]) -> Said:
+def check_contract_role_differs(place: Place[Contract]) -> RuleResults:
     """A party that is only a provider doesn't make calls, unless the integration is bidirectional. If the sides are
     swapped, the wrong service gets the settings.
 
@@ -91,7 +91,7 @@ def contract_role_differs(place: Place[Contract]) -> Said:
 
 
 @rule("party-unused", Severity.HINT, "Unused party", on=Party)
-def party_unused(place: Place[Party]) -> Said:
+def check_party_unused(place: Place[Party]) -> RuleResults:
     """Each party signs the design record and gets live settings. If no contract, event or topic names it, either it
     isn't needed or its contract is missing.
 
@@ -100,11 +100,11 @@ def party_unused(place: Place[Party]) -> Said:
     Add the party to a contract, event or topic, or remove it.
     """
     record, name = place.record, place.part.system
-    named = {system for each in record.contracts for system in (each.consumer, each.provider)}
-    named |= {system for each in record.events for system in (each.published_by, *each.consumed_by)}
-    named |= {topic.producer for topic in record.topics}
+    used_systems = {system for contract in record.contracts for system in (contract.consumer, contract.provider)}
+    used_systems |= {system for event in record.events for system in (event.published_by, *event.consumed_by)}
+    used_systems |= {topic.producer for topic in record.topics}
     readers = " ".join(group for topic in record.topics for group in topic.consumer_groups)
-    if name is not None and named - {None} and name not in named and name not in readers:
+    if name is not None and used_systems - {None} and name not in used_systems and name not in readers:
         yield (
             "system",
             f"No contract, event or topic names {name}.",
@@ -113,7 +113,7 @@ def party_unused(place: Place[Party]) -> Said:
 
 
 @rule("publisher-unknown", Severity.WARNING, "Unknown publisher", on=(Event, Topic))
-def publisher_unknown(place: Place[Part]) -> Said:
+def check_publisher_unknown(place: Place[Part]) -> RuleResults:
     """The publisher is responsible for the schema and the order of events. If it is not a party, its team doesn't sign
     the design record.
 
@@ -129,12 +129,12 @@ def publisher_unknown(place: Place[Part]) -> Said:
     )
     topology = place.record.topology
     services = {topology.consumer_service, topology.provider_service, topology.worker}
-    if name is not None and systems(place.record) and name not in systems(place.record) | services:
+    if name is not None and get_systems(place.record) and name not in get_systems(place.record) | services:
         yield field, f"{name} is not a party of this integration.", "Correct the name, or add the party."
 
 
 @rule("event-without-topic", Severity.HINT, "Event without a topic", on=Event)
-def event_without_topic(place: Place[Event]) -> Said:
+def check_event_without_topic(place: Place[Event]) -> RuleResults:
     """Consumers receive an event on a topic that its publisher writes to. Here the publisher writes to none of the
     topics.
 
@@ -149,7 +149,7 @@ def event_without_topic(place: Place[Event]) -> Said:
 
 
 @rule("parties-one-team", Severity.HINT, "One team on both sides", on=DesignRecord)
-def parties_one_team(place: Place[DesignRecord]) -> Said:
+def check_parties_one_team(place: Place[DesignRecord]) -> RuleResults:
     """If one team owns both sides, its lead signs for both, and no one from another team reviews the design.
 
     Example: order-service and payment-service both owned by checkout.
@@ -163,7 +163,7 @@ def parties_one_team(place: Place[DesignRecord]) -> Said:
 
 
 @rule("system-unknown", Severity.ERROR, "Unknown system", on=Party)
-def system_unknown(place: Place[Party]) -> Said:
+def check_system_unknown(place: Place[Party]) -> RuleResults:
     """Only systems in the catalog can get tokens and live settings.
 
     Bad: order-servcie. Good: order-service, as in the catalog.
@@ -176,7 +176,7 @@ def system_unknown(place: Place[Party]) -> Said:
 
 
 @rule("team-unknown", Severity.ERROR, "Unknown team", on=Party)
-def team_unknown(place: Place[Party]) -> Said:
+def check_team_unknown(place: Place[Party]) -> RuleResults:
     """The team's lead signs for the party. A team that isn't in the catalog has no lead, so the design record can't be
     approved.
 
@@ -190,7 +190,7 @@ def team_unknown(place: Place[Party]) -> Said:
 
 
 @rule("team-not-owner", Severity.WARNING, "Another team owns the system", on=Party)
-def team_not_owner(place: Place[Party]) -> Said:
+def check_team_not_owner(place: Place[Party]) -> RuleResults:
     """The lead of the team that owns a system in the catalogue signs for it, whichever team the record names. The named
     team still gets the party's rights, such as reading its dead letters.
 
@@ -213,7 +213,7 @@ def team_not_owner(place: Place[Party]) -> Said:
     "Unknown environment",
     on=(BaseUrl, EnvironmentPolicy, Sampling),
 )
-def environment_unknown(place: Place[Part]) -> Said:
+def check_environment_unknown(place: Place[Part]) -> RuleResults:
     """Live settings are only served in environments of the catalog, so values for any other environment have no effect.
 
     Bad: prod. Good: production, as in the catalog.
@@ -235,7 +235,7 @@ def environment_unknown(place: Place[Part]) -> Said:
     "Values without an environment",
     on=(BaseUrl, EnvironmentPolicy, Sampling, TestEnvironment),
 )
-def environment_unnamed(place: Place[Part]) -> Said:
+def check_environment_unnamed(place: Place[Part]) -> RuleResults:
     """Values for one environment need its name. Without it, they have no effect.
 
     Bad: total timeout 5,000 ms in an environment without a name. Good: in staging.

@@ -10,7 +10,7 @@ from ..record.base import Part
 from ..record.contracts import Authentication, BaseUrl, Definition, Frame, Header, Operation, Response
 from ..record.events import Event
 from ..record.findings import Severity
-from .base import Place, Said, rule
+from .base import Place, RuleResults, rule
 
 PERSONAL = re.compile(
     r"e[-_]?mail|phone|mobile|birth|\bdob\b|\bssn\b|social_?security|passport|tax_?id|iban|account_?number|"
@@ -34,7 +34,7 @@ _TEST_CARDS = ("4242424242424242", "4111111111111111", "5555555555554444", "3782
 
 
 @rule("personal-data-unmarked", Severity.WARNING, "Unmarked personal data", on=WITH_JSON)
-def personal_data_unmarked(place: Place[Part]) -> Said:
+def check_personal_data_unmarked(place: Place[Part]) -> RuleResults:
     """Events and request bodies also end up in logs, dead letters and test data. Fields with personal data must be
     marked, so that they can be masked and deleted there.
 
@@ -43,22 +43,24 @@ def personal_data_unmarked(place: Place[Part]) -> Said:
 
     Add x-pii to the property and state how it is protected, or send an id instead.
     """
-    both = get_body(place.part)
-    if both.schema is None or schemas.read(both.schema).problem:
+    body = get_body(place.part)
+    if body.schema is None or schemas.read(body.schema).problem:
         return
-    named = dict.fromkeys(
-        name for name, said in schemas.iter_properties(schemas.read(both.schema).value) if _is_bare(name, said)
+    unmarked_names = dict.fromkeys(
+        name
+        for name, subschema in schemas.iter_properties(schemas.read(body.schema).value)
+        if _is_unmarked_personal(name, subschema)
     )
-    for name in named:
+    for name in unmarked_names:
         yield (
-            both.schema_field,
+            body.schema_field,
             f"{name[:60]} looks like personal data and is not marked.",
             "Add x-pii, or send an id instead.",
         )
 
 
-def _is_bare(name: str, said: Any) -> bool:
-    if isinstance(said, dict) and ({*MARKS} & set(said) or said.get("writeOnly") is True):
+def _is_unmarked_personal(name: str, schema: Any) -> bool:
+    if isinstance(schema, dict) and ({*MARKS} & set(schema) or schema.get("writeOnly") is True):
         return False
     return _is_personal(name)
 
@@ -68,7 +70,7 @@ def _is_personal(name: str) -> bool:
 
 
 @rule("personal-data-example", Severity.WARNING, "Personal data in an example", on=WITH_JSON)
-def personal_data_example(place: Place[Part]) -> Said:
+def check_personal_data_example(place: Place[Part]) -> RuleResults:
     """Design records are read by many people, exported and kept for years. An e-mail address or card number copied from
     production stays in every version.
 
@@ -77,13 +79,13 @@ def personal_data_example(place: Place[Part]) -> Said:
 
     Replace it with made-up data.
     """
-    both = get_body(place.part)
-    text = (both.example or "")[: schemas.MAX_SIZE]
-    for found in dict.fromkeys(_real_data(text)):
-        yield both.example_field, f"Contains {found}.", "Replace it with made-up data, such as anna@example.com."
+    body = get_body(place.part)
+    text = (body.example or "")[: schemas.MAX_SIZE]
+    for description in dict.fromkeys(_find_real_data(text)):
+        yield body.example_field, f"Contains {description}.", "Replace it with made-up data, such as anna@example.com."
 
 
-def _real_data(text: str) -> Iterator[str]:
+def _find_real_data(text: str) -> Iterator[str]:
     for mail in _MAIL.finditer(text):
         if not SAFE_DOMAINS.search(mail[1]):
             yield f"an e-mail address at {mail[1]}"
@@ -95,8 +97,8 @@ def _real_data(text: str) -> Iterator[str]:
 
 def _is_card(digits: str) -> bool:
     """Luhn's check: every second digit doubled, the sum divisible by ten."""
-    doubled = [int(each) * (1 + index % 2) for index, each in enumerate(reversed(digits))]
-    return sum(each - 9 if each > 9 else each for each in doubled) % 10 == 0
+    doubled = [int(digit) * (1 + index % 2) for index, digit in enumerate(reversed(digits))]
+    return sum(number - 9 if number > 9 else number for number in doubled) % 10 == 0
 
 
 @rule(
@@ -105,7 +107,7 @@ def _is_card(digits: str) -> bool:
     "A secret in the record",
     on=(Authentication, Header, BaseUrl, Operation, Response, Frame, Event),
 )
-def secret_in_record(place: Place[Part]) -> Said:
+def check_secret_in_record(place: Place[Part]) -> RuleResults:
     """Everyone who can sign in can read every design record, and versions are never deleted. Treat a token or key in a
     record as leaked.
 
@@ -124,7 +126,7 @@ def secret_in_record(place: Place[Part]) -> Said:
 
 
 @rule("personal-data-in-definition", Severity.WARNING, "Unmarked personal data, in a definition", on=Definition)
-def personal_data_in_definition(place: Place[Definition]) -> Said:
+def check_personal_data_in_definition(place: Place[Definition]) -> RuleResults:
     """Data described by .proto sources and GraphQL also ends up in logs and test data. Fields with personal data must
     be marked and state how they are protected.
 
@@ -133,16 +135,16 @@ def personal_data_in_definition(place: Place[Definition]) -> Said:
 
     Mark the field, or send an id instead.
     """
-    for name, form in (("proto", _PROTO_FIELD), ("graphql", _GRAPHQL_FIELD)):
-        for field in _unmarked(getattr(place.part, name) or "", form):
+    for name, pattern in (("proto", _PROTO_FIELD), ("graphql", _GRAPHQL_FIELD)):
+        for field in _find_unmarked_fields(getattr(place.part, name) or "", pattern):
             yield name, f"{field[:60]} looks like personal data and is not marked.", "Mark it, or send an id instead."
 
 
-def _unmarked(source: str, form: re.Pattern[str]) -> Iterator[str]:
+def _find_unmarked_fields(source: str, pattern: re.Pattern[str]) -> Iterator[str]:
     """Fields that name a person, and neither the rest of their line nor a comment above says how they are kept."""
-    above = ""
+    comment_above = ""
     for line in source[: schemas.MAX_SIZE].splitlines():
-        found = form.match(line[:500])
-        if found and _is_personal(found[1]) and not _MARKED.search(f"{above} {line[found.end() :]}"):
-            yield found[1]
-        above = line if _NOTE.match(line) else ""
+        match = pattern.match(line[:500])
+        if match and _is_personal(match[1]) and not _MARKED.search(f"{comment_above} {line[match.end() :]}"):
+            yield match[1]
+        comment_above = line if _NOTE.match(line) else ""

@@ -5,11 +5,11 @@ from collections.abc import Iterator
 from ..record import DesignRecord, pointers
 from ..record.characters import describe_hidden
 from ..record.findings import Severity
-from .base import Place, Said, rule
+from .base import Place, RuleResults, rule
 
 
 @rule("invisible-characters", Severity.ERROR, "Invisible characters", on=DesignRecord)
-def invisible_characters(place: Place[DesignRecord]) -> Said:
+def check_invisible_characters(place: Place[DesignRecord]) -> RuleResults:
     """Some characters are invisible, and some change the order in which the text around them is displayed. Reviewers
     could sign something different from what they read, and two names that look the same could differ.
 
@@ -18,15 +18,15 @@ def invisible_characters(place: Place[DesignRecord]) -> Said:
     Delete the text around the place shown, and type it again. Pages show such a character as its number, such as
     U+202E.
     """
-    for pointer, text in _texts(place.record):
-        if said := describe_hidden(text):
-            yield pointer, f"Contains {said}.", "Delete it, or type the text again."
+    for pointer, text in _iter_texts(place.record):
+        if description := describe_hidden(text):
+            yield pointer, f"Contains {description}.", "Delete it, or type the text again."
 
 
-def _texts(record: DesignRecord) -> Iterator[tuple[str, str]]:
+def _iter_texts(record: DesignRecord) -> Iterator[tuple[str, str]]:
     """Every text of a record with its field. Texts of a list have one line each, to say which is meant."""
-    for at, part in pointers.walk(record):
-        for pointer, _, value in pointers.iter_fields(part, at):
+    for part_pointer, part in pointers.walk(record):
+        for pointer, _, value in pointers.iter_fields(part, part_pointer):
             if isinstance(value, str):
                 yield pointer, value
             elif isinstance(value, tuple) and value and isinstance(value[0], str):

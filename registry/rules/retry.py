@@ -9,7 +9,7 @@ from ..record import labels
 from ..record.contracts import HTTP, Contract
 from ..record.findings import Severity
 from ..record.policy import DAY_MS, Retry
-from .base import Place, Said, rule
+from .base import Place, RuleResults, rule
 
 FORBID_RETRY = ("fix_request", "alert_and_stop", "check_resource", "skip_as_duplicate", "escalate")
 ASK_FOR_RETRY = ("retry_with_backoff", "back_off_retry_after")
@@ -18,18 +18,18 @@ MANY_RETRIES = 5
 RETRYABLE_CLIENT_ERRORS = (401, 408, 425, 429)
 
 
-def _retried(retry: Retry) -> str:
+def _format_retry_count(retry: Retry) -> str:
     return "once" if retry.max_retries == 1 else f"up to {retry.max_retries} times"
 
 
-def listing(values: object) -> str:
+def join_with_and(values: object) -> str:
     """`a, b and c`."""
-    *most, last = map(str, values) if isinstance(values, list | tuple) else [str(values)]
-    return f"{', '.join(most)} and {last}" if most else last
+    *leading, last = map(str, values) if isinstance(values, list | tuple) else [str(values)]
+    return f"{', '.join(leading)} and {last}" if leading else last
 
 
 @rule("retry-delays-count", Severity.ERROR, "Delays and retries disagree", on=Retry)
-def delays_count(place: Place[Retry]) -> Said:
+def check_delays_count(place: Place[Retry]) -> RuleResults:
     """With explicit delays, there is one delay before each retry. If the numbers differ, libraries behave differently:
     some stop early, some don't wait, and some repeat the last delay.
 
@@ -47,7 +47,7 @@ def delays_count(place: Place[Retry]) -> Said:
 
 
 @rule("retry-delays-unused", Severity.WARNING, "Delays that no strategy uses", on=Retry)
-def delays_unused(place: Place[Retry]) -> Said:
+def check_delays_unused(place: Place[Retry]) -> RuleResults:
     """The listed delays only apply to the explicit strategy. With any other strategy they are ignored and mislead
     readers.
 
@@ -59,13 +59,13 @@ def delays_unused(place: Place[Retry]) -> Said:
     if retry.delays_ms and retry.strategy in ("exponential", "fixed"):
         yield (
             "delays_ms",
-            f"The strategy is {retry.strategy} and does not use the delays {listing(retry.delays_ms)} ms.",
+            f"The strategy is {retry.strategy} and does not use the delays {join_with_and(retry.delays_ms)} ms.",
             "Remove the delays, or choose the explicit strategy.",
         )
 
 
 @rule("retry-delay-range", Severity.ERROR, "Invalid delay", on=Retry)
-def delay_range(place: Place[Retry]) -> Said:
+def check_delay_range(place: Place[Retry]) -> RuleResults:
     """A delay is between 1 ms and one day. With a delay of 0, a provider that has just failed is called again
     immediately.
 
@@ -73,13 +73,13 @@ def delay_range(place: Place[Retry]) -> Said:
 
     Write each delay as a whole number of milliseconds from 1 to 86,400,000.
     """
-    wrong = [delay for delay in place.part.delays_ms if not 1 <= delay <= DAY_MS]
-    if wrong:
-        yield "delays_ms", f"Contains {wrong[0]:,} ms.", "Write delays from 1 to 86,400,000 ms."
+    invalid_delays = [delay for delay in place.part.delays_ms if not 1 <= delay <= DAY_MS]
+    if invalid_delays:
+        yield "delays_ms", f"Contains {invalid_delays[0]:,} ms.", "Write delays from 1 to 86,400,000 ms."
 
 
 @rule("retry-delays-shrink", Severity.WARNING, "Decreasing delays", on=Retry)
-def delays_shrink(place: Place[Retry]) -> Said:
+def check_delays_shrink(place: Place[Retry]) -> RuleResults:
     """A provider that has failed twice needs more time, not less. With decreasing delays, it gets the most calls when
     it can handle the fewest.
 
@@ -99,7 +99,7 @@ def delays_shrink(place: Place[Retry]) -> Said:
 
 
 @rule("retry-base-delay", Severity.ERROR, "No base delay", on=Retry)
-def base_delay(place: Place[Retry]) -> Said:
+def check_base_delay(place: Place[Retry]) -> RuleResults:
     """The exponential and fixed strategies calculate all delays from the first one. Without it, each library uses its
     own default, from 0 to 2,000 ms.
 
@@ -117,7 +117,7 @@ def base_delay(place: Place[Retry]) -> Said:
 
 
 @rule("retry-multiplier", Severity.WARNING, "Exponential waits that do not grow", on=Retry)
-def multiplier(place: Place[Retry]) -> Said:
+def check_multiplier(place: Place[Retry]) -> RuleResults:
     """Exponential delays are multiplied after each retry. With a multiplier of 1 they stay the same, and with less than
     1 they decrease.
 
@@ -135,7 +135,7 @@ def multiplier(place: Place[Retry]) -> Said:
 
 
 @rule("retry-cap-below-base", Severity.WARNING, "The longest wait is shorter than the first", on=Retry)
-def cap_below_base(place: Place[Retry]) -> Said:
+def check_cap_below_base(place: Place[Retry]) -> RuleResults:
     """No delay is longer than the maximum. If the maximum is below the base delay, all delays are the same.
 
     Bad: base 500 ms, maximum 200 ms: 200, 200, 200. Good: base 200 ms, maximum 5,000 ms.
@@ -152,7 +152,7 @@ def cap_below_base(place: Place[Retry]) -> Said:
 
 
 @rule("retry-no-jitter", Severity.WARNING, "No jitter", on=Retry)
-def no_jitter(place: Place[Retry]) -> Said:
+def check_no_jitter(place: Place[Retry]) -> RuleResults:
     """When a provider fails, the calls of all its consumers fail at the same time. Without jitter, they also retry at
     the same time and can overload it again.
 
@@ -165,7 +165,7 @@ def no_jitter(place: Place[Retry]) -> Said:
 
 
 @rule("retry-many", Severity.WARNING, "Very many retries", on=Retry)
-def many_retries(place: Place[Retry]) -> Said:
+def check_many_retries(place: Place[Retry]) -> RuleResults:
     """Each retry is another call to a provider that is already failing. Call chains multiply them: with three services
     that make 6 attempts each, one call becomes 216.
 
@@ -183,7 +183,7 @@ def many_retries(place: Place[Retry]) -> Said:
 
 
 @rule("retry-grpc-attempts", Severity.WARNING, "More attempts than gRPC makes", on=Retry)
-def grpc_attempts(place: Place[Retry]) -> Said:
+def check_grpc_attempts(place: Place[Retry]) -> RuleResults:
     """gRPC clients make at most 5 attempts, including the first call. They treat a higher number as 5 without a
     warning.
 
@@ -201,7 +201,7 @@ def grpc_attempts(place: Place[Retry]) -> Said:
 
 
 @rule("retry-unsafe", Severity.ERROR, "Retry of a write that is not idempotent", on=Retry)
-def unsafe(place: Place[Retry]) -> Said:
+def check_unsafe(place: Place[Retry]) -> RuleResults:
     """A call that timed out may have succeeded. If it is retried, it is carried out twice, unless the provider
     recognizes the duplicate.
 
@@ -212,19 +212,19 @@ def unsafe(place: Place[Retry]) -> Said:
     429 is also safe, because such a call was refused before it was processed.
     """
     retry, contract = place.part, place.contract
-    if contract.idempotent is not False or not _retries_after_doubt(retry):
+    if contract.idempotent is not False or not _may_repeat_completed_call(retry):
         return
-    writes = _writes(contract)
+    writes = _list_writes(contract)
     if writes or contract.protocol in ("grpc", "graphql"):
         yield (
             "max_retries",
-            f"{listing(writes or ['The call'])} is retried {_retried(retry)}, but is not idempotent.",
+            f"{join_with_and(writes or ['The call'])} is retried {_format_retry_count(retry)}, but is not idempotent.",
             "Make the provider support an idempotency key, or set max retries to 0.",
         )
 
 
 @rule("retry-without-key", Severity.WARNING, "A write is retried without an idempotency key", on=Retry)
-def without_key(place: Place[Retry]) -> Said:
+def check_without_key(place: Place[Retry]) -> RuleResults:
     """A provider can't recognize a repeated POST or PATCH request by itself. It needs a key that both sides know.
 
     Bad: idempotent: yes, POST /payments, no header. Good: idempotent: yes, header Idempotency-Key.
@@ -233,32 +233,32 @@ def without_key(place: Place[Retry]) -> Said:
     unique index, say so when you submit.
     """
     retry, contract = place.part, place.contract
-    writes = _writes(contract)
-    if contract.idempotent and not contract.idempotency_header and writes and _retries_after_doubt(retry):
+    writes = _list_writes(contract)
+    if contract.idempotent and not contract.idempotency_header and writes and _may_repeat_completed_call(retry):
         yield (
             "max_retries",
-            f"{listing(writes)} is retried {_retried(retry)}, but no idempotency header is named.",
+            f"{join_with_and(writes)} is retried {_format_retry_count(retry)}, but no idempotency header is named.",
             "Name the header, such as Idempotency-Key.",
         )
 
 
-def _retries_after_doubt(retry: Retry) -> bool:
+def _may_repeat_completed_call(retry: Retry) -> bool:
     """Whether a call is repeated that may have been carried out: anything but a plain refusal with 429."""
     return bool(retry.max_retries) and (
         retry.retry_on_network_errors is not False or bool(set(retry.retry_on_statuses) - {429})
     )
 
 
-def _writes(contract: Contract) -> list[str]:
+def _list_writes(contract: Contract) -> list[str]:
     return [
-        f"{each.method} {each.path or each.name or ''}".strip()
-        for each in contract.operations
-        if each.method in UNSAFE_METHODS
+        f"{operation.method} {operation.path or operation.name or ''}".strip()
+        for operation in contract.operations
+        if operation.method in UNSAFE_METHODS
     ]
 
 
 @rule("retry-forbidden", Severity.ERROR, "Retried, although the error table forbids it", on=Retry)
-def forbidden(place: Place[Retry]) -> Said:
+def check_forbidden(place: Place[Retry]) -> RuleResults:
     """The error table states what the consumer does after each error. If the retry list contradicts it, a library can
     only follow one of them.
 
@@ -277,7 +277,7 @@ def forbidden(place: Place[Retry]) -> Said:
 
 
 @rule("retry-credentials", Severity.ERROR, "401 retried more than once", on=Retry)
-def credentials(place: Place[Retry]) -> Said:
+def check_credentials(place: Place[Retry]) -> RuleResults:
     """After a 401, the consumer refreshes its token and tries once more. This doesn't count as a retry. If the new
     token is refused too, more attempts don't help and may lock the account.
 
@@ -292,13 +292,13 @@ def credentials(place: Place[Retry]) -> Said:
         once_more = " and once more with new credentials" if refreshes else "; new credentials are tried once"
         yield (
             "retry_on_statuses",
-            f"401 is retried {_retried(retry)}{once_more}.",
+            f"401 is retried {_format_retry_count(retry)}{once_more}.",
             "Remove 401 and give it the action “refresh credentials, retry once” in the error table.",
         )
 
 
 @rule("retry-fail-fast", Severity.HINT, "Both retried and failing fast", on=Retry)
-def fail_fast(place: Place[Retry]) -> Said:
+def check_fail_fast(place: Place[Retry]) -> RuleResults:
     """A status can be retried while the breaker is closed and fail immediately while it is open. If both are stated,
     readers may wonder which one applies.
 
@@ -307,21 +307,21 @@ def fail_fast(place: Place[Retry]) -> Said:
 
     If this is intended, no change is needed. Otherwise, remove the status from the retry list.
     """
-    both = [
+    statuses = [
         status
         for status in dict.fromkeys(place.part.retry_on_statuses)
         if (row := place.contract.find_error_row(status)) and row.action == "fail_fast"
     ]
-    if both:
+    if statuses:
         yield (
             "retry_on_statuses",
-            f"Retried while the breaker is closed, failing at once while it is open: {listing(both)}.",
+            f"Retried while the breaker is closed, failing at once while it is open: {join_with_and(statuses)}.",
             "Ignore this if it is intended, or remove them from the list.",
         )
 
 
 @rule("retry-promised", Severity.WARNING, "The error table promises a retry that never happens", on=Retry)
-def promised(place: Place[Retry]) -> Said:
+def check_promised_retry(place: Place[Retry]) -> RuleResults:
     """An error is only retried if its status is in the retry list and max retries is above 0.
 
     Bad: 500 retry with back-off in the error table, retry list 502, 503. Good: retry list 500, 502, 503.
@@ -349,7 +349,7 @@ def promised(place: Place[Retry]) -> Said:
 
 
 @rule("retry-client-error", Severity.WARNING, "Client error is retried", on=Retry)
-def client_error(place: Place[Retry]) -> Said:
+def check_client_error(place: Place[Retry]) -> RuleResults:
     """A 4xx status means that the request is wrong, so repeating it fails again. Exceptions are 408, 425 and 429.
 
     Bad: retry on 404, 500. Good: retry on 429, 500, 502, 503.
@@ -371,7 +371,7 @@ def client_error(place: Place[Retry]) -> Said:
 
 
 @rule("retry-success", Severity.ERROR, "A success is retried", on=Retry)
-def success(place: Place[Retry]) -> Said:
+def check_success(place: Place[Retry]) -> RuleResults:
     """A status below 400 is not an error. Retrying it repeats work that has already been done.
 
     Bad: retry on 202, 500. Good: retry on 500, and poll the resource that the 202 names.
@@ -384,7 +384,7 @@ def success(place: Place[Retry]) -> Said:
 
 
 @rule("retry-statuses-without-http", Severity.HINT, "HTTP statuses on a contract without HTTP", on=Retry)
-def statuses_without_http(place: Place[Retry]) -> Said:
+def check_statuses_without_http(place: Place[Retry]) -> RuleResults:
     """Contracts for gRPC, AMQP, WebSocket and files have no HTTP statuses, so this list has no effect.
 
     Bad: gRPC with retry on 503. Good: gRPC with UNAVAILABLE and retry with back-off in the error table.

@@ -6,7 +6,7 @@ from typing import NamedTuple
 from ..record import DesignRecord
 from ..record.findings import Severity
 from ..record.testing import Pact, Testing
-from .base import Place, Said, rule
+from .base import Place, RuleResults, rule
 
 
 class Failure(NamedTuple):
@@ -33,7 +33,7 @@ FAILURES = (
 
 
 @rule("error-scenario-missing", Severity.WARNING, "Untested failure", on=Testing)
-def error_scenario_missing(place: Place[Testing]) -> Said:
+def check_error_scenario_missing(place: Place[Testing]) -> RuleResults:
     """These failures happen in every integration: a provider error, a timeout, an expired token, a rate limit, a
     duplicate message. If they were never tested, the consumer may not handle them.
 
@@ -46,9 +46,11 @@ def error_scenario_missing(place: Place[Testing]) -> Said:
     if kind is None or not place.part.scenarios:
         return
     severity = Severity.WARNING if criticality in ("critical", "high") else Severity.HINT
-    told = " ".join(f"{each.title} {each.expected}" for each in place.part.scenarios if each.kind != "happy")
+    scenario_text = " ".join(
+        f"{scenario.title} {scenario.expected}" for scenario in place.part.scenarios if scenario.kind != "happy"
+    )
     for failure in FAILURES:
-        if kind[0].upper() in failure.types and not re.search(failure.words, told, re.IGNORECASE):
+        if kind[0].upper() in failure.types and not re.search(failure.words, scenario_text, re.IGNORECASE):
             yield (
                 "scenarios",
                 f"No scenario for “{failure.title}”.",
@@ -58,19 +60,19 @@ def error_scenario_missing(place: Place[Testing]) -> Said:
 
 
 @rule("happy-scenario-missing", Severity.WARNING, "No success scenario", on=Testing)
-def happy_scenario_missing(place: Place[Testing]) -> Said:
+def check_happy_scenario_missing(place: Place[Testing]) -> RuleResults:
     """Failure scenarios only mean something if the normal case works, so it needs a test too.
 
     Bad: five error scenarios only. Good: “An order is paid: the payment is captured once”.
 
     Add a success scenario.
     """
-    if place.part.scenarios and all(each.kind == "error" for each in place.part.scenarios):
+    if place.part.scenarios and all(scenario.kind == "error" for scenario in place.part.scenarios):
         yield "scenarios", "All scenarios are failures.", "Add one for the happy path."
 
 
 @rule("pact-one-side", Severity.ERROR, "A Pact with itself", on=Pact)
-def pact_one_side(place: Place[Pact]) -> Said:
+def check_pact_one_side(place: Place[Pact]) -> RuleResults:
     """A Pact is a contract between a consumer and a provider. Each needs its own name in the Pact broker.
 
     Bad: consumer and provider both order-service. Good: order-service and payment-service.
@@ -82,7 +84,7 @@ def pact_one_side(place: Place[Pact]) -> Said:
 
 
 @rule("production-untested", Severity.HINT, "No tests in production", on=DesignRecord)
-def production_untested(place: Place[DesignRecord]) -> Said:
+def check_production_untested(place: Place[DesignRecord]) -> RuleResults:
     """Staging always differs from production. A synthetic call every few minutes detects an expired certificate or a
     broken route before users do.
 
@@ -91,5 +93,5 @@ def production_untested(place: Place[DesignRecord]) -> Said:
     Add production to the test environments.
     """
     environments = place.record.testing.environments
-    if environments and not any("prod" in (each.name or "") for each in environments):
+    if environments and not any("prod" in (environment.name or "") for environment in environments):
         yield "testing.environments", "Production is not among them.", "Add synthetic monitoring in production."

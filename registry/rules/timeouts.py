@@ -2,14 +2,14 @@
 
 from ..record.findings import Severity
 from ..record.policy import Policy
-from .base import Place, Said, rule
+from .base import Place, RuleResults, rule
 
 MIN_MS = 10
 """What Polly takes at least."""
 
 
 @rule("budget-exceeded", Severity.ERROR, "Retries do not fit the total timeout", on=Policy)
-def budget_exceeded(place: Place[Policy]) -> Said:
+def check_budget_exceeded(place: Place[Policy]) -> RuleResults:
     """The total timeout covers the whole call: all attempts and the waits between them. If they don't fit, the last
     retries are never made.
 
@@ -32,7 +32,7 @@ def budget_exceeded(place: Place[Policy]) -> Said:
 
 
 @rule("waits-above-total", Severity.ERROR, "The waits alone are longer than the whole call", on=Policy)
-def waits_above_total(place: Place[Policy]) -> Said:
+def check_waits_above_total(place: Place[Policy]) -> RuleResults:
     """The total timeout covers the whole call, including the waits between attempts. If the waits alone take longer,
     there is no time for the last attempt.
 
@@ -51,7 +51,7 @@ def waits_above_total(place: Place[Policy]) -> Said:
 
 
 @rule("timeout-tiny", Severity.ERROR, "Timeout too short", on=Policy)
-def tiny(place: Place[Policy]) -> Said:
+def check_tiny_timeout(place: Place[Policy]) -> RuleResults:
     """A call within one network takes milliseconds, so a timeout of a few milliseconds ends almost every call. The .NET
     resilience library refuses timeouts below 10 ms: a service doesn't start with them, and a running service keeps its
     old settings and ignores later changes.
@@ -60,11 +60,11 @@ def tiny(place: Place[Policy]) -> Said:
 
     Use a longer timeout. Check whether you meant seconds.
     """
-    stated = {
+    timeouts = {
         "retry.attempt_timeout_ms": place.part.retry.attempt_timeout_ms,
         "timeouts.total_ms": place.part.timeouts.total_ms,
     }
-    for path, value in stated.items():
+    for path, value in timeouts.items():
         if value is not None and value < MIN_MS:
             yield (
                 path,
@@ -74,7 +74,7 @@ def tiny(place: Place[Policy]) -> Said:
 
 
 @rule("attempt-above-total", Severity.ERROR, "One attempt is longer than the whole call", on=Policy)
-def attempt_above_total(place: Place[Policy]) -> Said:
+def check_attempt_above_total(place: Place[Policy]) -> RuleResults:
     """The total timeout ends the whole call. If the attempt timeout is longer, it never has an effect, and a call that
     times out is never retried. Some libraries don't start with such settings.
 
@@ -92,7 +92,7 @@ def attempt_above_total(place: Place[Policy]) -> Said:
 
 
 @rule("read-above-total", Severity.ERROR, "The read timeout can never fire", on=Policy)
-def read_above_total(place: Place[Policy]) -> Said:
+def check_read_above_total(place: Place[Policy]) -> RuleResults:
     """The total timeout ends the whole call, so a longer read timeout never has an effect.
 
     Bad: read 10,000 ms, total 5,000 ms. Good: read 2,000 ms, total 5,000 ms.
@@ -109,7 +109,7 @@ def read_above_total(place: Place[Policy]) -> Said:
 
 
 @rule("connect-above-total", Severity.ERROR, "The connect timeout can never fire", on=Policy)
-def connect_above_total(place: Place[Policy]) -> Said:
+def check_connect_above_total(place: Place[Policy]) -> RuleResults:
     """The total timeout ends the whole call. If connecting may take longer, there is no time to retry with another
     host.
 
@@ -127,7 +127,7 @@ def connect_above_total(place: Place[Policy]) -> Said:
 
 
 @rule("connect-above-read", Severity.WARNING, "Connect timeout exceeds read timeout", on=Policy)
-def connect_above_read(place: Place[Policy]) -> Said:
+def check_connect_above_read(place: Place[Policy]) -> RuleResults:
     """Connecting is usually much faster than waiting for a response. If the connect timeout is longer than the read
     timeout, the two may be swapped.
 
@@ -145,7 +145,7 @@ def connect_above_read(place: Place[Policy]) -> Said:
 
 
 @rule("attempt-below-read", Severity.WARNING, "The attempt ends before its own timeouts", on=Policy)
-def attempt_below_read(place: Place[Policy]) -> Said:
+def check_attempt_below_read(place: Place[Policy]) -> RuleResults:
     """The attempt timeout ends each attempt, so a longer read or connect timeout never has an effect.
 
     Bad: attempt 1,000 ms, read 2,000 ms. Good: attempt 2,500 ms, read 2,000 ms.
@@ -163,7 +163,7 @@ def attempt_below_read(place: Place[Policy]) -> Said:
 
 
 @rule("total-below-latency", Severity.WARNING, "Timeout below the agreed latency", on=Policy)
-def total_below_latency(place: Place[Policy]) -> Said:
+def check_total_below_latency(place: Place[Policy]) -> RuleResults:
     """The service levels promise that 99 of 100 calls finish within the p99 latency. With a shorter total timeout,
     calls fail although the provider keeps its promise.
 
@@ -181,7 +181,7 @@ def total_below_latency(place: Place[Policy]) -> Said:
 
 
 @rule("attempt-below-latency", Severity.WARNING, "More than one attempt in a hundred times out", on=Policy)
-def attempt_below_latency(place: Place[Policy]) -> Said:
+def check_attempt_below_latency(place: Place[Policy]) -> RuleResults:
     """If the attempt timeout is below the promised p99, normal slow responses are abandoned and requested again. This
     adds load exactly when the provider is slow.
 

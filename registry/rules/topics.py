@@ -11,15 +11,15 @@ from ..record.ordering import Ordering
 from ..record.saga import Saga
 from ..record.topics import Topic
 from ..record.topology import Topology
-from .base import Place, Said, rule
+from .base import Place, RuleResults, rule
 
 
-def topic_named(record: DesignRecord, name: str | None) -> Topic | None:
+def find_topic(record: DesignRecord, name: str | None) -> Topic | None:
     """The record's topic of that name."""
     return next((topic for topic in record.topics if name is not None and topic.name == name), None)
 
 
-def dead_letter_names(record: DesignRecord) -> set[str]:
+def get_dead_letter_names(record: DesignRecord) -> set[str]:
     """The names that dead letters are sent to."""
     return {
         name for name in (*(topic.dead_letter for topic in record.topics), record.topology.dead_letter_queue) if name
@@ -27,7 +27,7 @@ def dead_letter_names(record: DesignRecord) -> set[str]:
 
 
 @rule("dead-letter-unknown", Severity.WARNING, "The dead-letter destination is not described", on=Topic)
-def dead_letter_unknown(place: Place[Topic]) -> Said:
+def check_dead_letter_unknown(place: Place[Topic]) -> RuleResults:
     """A destination that isn't described has no retention and no owner. If the queue doesn't exist, the broker creates
     it with default settings or drops the message.
 
@@ -36,12 +36,12 @@ def dead_letter_unknown(place: Place[Topic]) -> Said:
     Add the destination to the topics.
     """
     name = place.part.dead_letter
-    if name is not None and name != place.part.name and topic_named(place.record, name) is None:
+    if name is not None and name != place.part.name and find_topic(place.record, name) is None:
         yield "dead_letter", f"{name} is not among the topics.", "Describe it there, with its retention."
 
 
 @rule("dead-letter-itself", Severity.ERROR, "Circular dead-letter destinations", on=Topic)
-def dead_letter_itself(place: Place[Topic]) -> Said:
+def check_dead_letter_itself(place: Place[Topic]) -> RuleResults:
     """If a message that can't be processed returns to its own topic, it fails again and again without end.
 
     Bad: orders sends dead letters to orders; or orders to a, and a to orders. Good: orders to orders.dlq, which sends
@@ -62,11 +62,11 @@ def dead_letter_itself(place: Place[Topic]) -> Said:
         if topic.dead_letter in seen:
             return
         seen.append(topic.dead_letter)
-        topic = topic_named(place.record, topic.dead_letter)
+        topic = find_topic(place.record, topic.dead_letter)
 
 
 @rule("dead-letter-retention", Severity.WARNING, "Dead letters are kept no longer than messages", on=Topic)
-def dead_letter_retention(place: Place[Topic]) -> Said:
+def check_dead_letter_retention(place: Place[Topic]) -> RuleResults:
     """People need time to notice a dead letter, fix the cause and send it back. If it is kept no longer than other
     messages, it may be deleted before that.
 
@@ -74,7 +74,7 @@ def dead_letter_retention(place: Place[Topic]) -> Said:
 
     Keep dead letters longer.
     """
-    target = topic_named(place.record, place.part.dead_letter)
+    target = find_topic(place.record, place.part.dead_letter)
     if target is None or target is place.part or target.retention is None or place.part.retention is None:
         return
     if to_seconds(target.retention) <= to_seconds(place.part.retention):
@@ -86,7 +86,7 @@ def dead_letter_retention(place: Place[Topic]) -> Said:
 
 
 @rule("queue-partitions", Severity.WARNING, "A queue with partitions", on=Topic)
-def queue_partitions(place: Place[Topic]) -> Said:
+def check_queue_partitions(place: Place[Topic]) -> RuleResults:
     """A queue delivers each message to one consumer and has no partitions. If it has partitions, it is a topic, where
     order and consumers work differently.
 
@@ -99,7 +99,7 @@ def queue_partitions(place: Place[Topic]) -> Said:
 
 
 @rule("replication-below-rpo", Severity.WARNING, "Data loss if one broker fails", on=Topic)
-def replication_below_rpo(place: Place[Topic]) -> Said:
+def check_replication_below_rpo(place: Place[Topic]) -> RuleResults:
     """With a replication factor of 1, each message is stored on only one broker. If that broker's disk fails, its
     messages are lost.
 
@@ -117,7 +117,7 @@ def replication_below_rpo(place: Place[Topic]) -> Said:
 
 
 @rule("replication-unstated", Severity.HINT, "Replication factor missing", on=Topic)
-def replication_unstated(place: Place[Topic]) -> Said:
+def check_replication_unstated(place: Place[Topic]) -> RuleResults:
     """An RPO of 0 means that no message may be lost, so each message must be stored on several brokers. If the
     replication factor isn't stated, the cluster's default applies, which is often 1.
 
@@ -136,7 +136,7 @@ def replication_unstated(place: Place[Topic]) -> Said:
 
 
 @rule("retention-below-rto", Severity.ERROR, "Retention shorter than the recovery time", on=Topic)
-def retention_below_rto(place: Place[Topic]) -> Said:
+def check_retention_below_rto(place: Place[Topic]) -> RuleResults:
     """A consumer may be down for as long as the RTO. If messages are kept for a shorter time, some are deleted before
     it returns.
 
@@ -154,7 +154,7 @@ def retention_below_rto(place: Place[Topic]) -> Said:
 
 
 @rule("topology-name-unknown", Severity.WARNING, "Dead-letter queue in the diagram is not described", on=Topology)
-def topology_name_unknown(place: Place[Topology]) -> Said:
+def check_topology_name_unknown(place: Place[Topology]) -> RuleResults:
     """The diagram is generated from these names. This queue is not among the topics: its name may be misspelled, or its
     topic may be missing.
 
@@ -170,7 +170,7 @@ def topology_name_unknown(place: Place[Topology]) -> Said:
 
 
 @rule("ordering-topic-unknown", Severity.ERROR, "Ordering for an unknown topic", on=Ordering)
-def ordering_topic_unknown(place: Place[Ordering]) -> Said:
+def check_ordering_topic_unknown(place: Place[Ordering]) -> RuleResults:
     """An ordering guarantee belongs to a topic. If the topic isn't described in this record, the guarantee has no
     effect.
 
@@ -179,12 +179,12 @@ def ordering_topic_unknown(place: Place[Ordering]) -> Said:
     Correct the name, or describe the topic.
     """
     name = place.part.topic
-    if name is not None and topic_named(place.record, name) is None:
+    if name is not None and find_topic(place.record, name) is None:
         yield "topic", f"{name} is not among the topics.", "Correct the name, or describe the topic."
 
 
 @rule("ordering-uncovered", Severity.HINT, "No ordering stated for a topic", on=Topic)
-def ordering_uncovered(place: Place[Topic]) -> Said:
+def check_ordering_uncovered(place: Place[Topic]) -> RuleResults:
     """If only some topics state their ordering, readers don't know whether the others were forgotten.
 
     Example: ordering for orders.events only, topics orders.events and stock.events. Better: none for stock.events.
@@ -192,7 +192,11 @@ def ordering_uncovered(place: Place[Topic]) -> Said:
     State the ordering, even if it is “none”.
     """
     name, record = place.part.name, place.record
-    if name and record.ordering and name not in dead_letter_names(record) | {each.topic for each in record.ordering}:
+    if (
+        name
+        and record.ordering
+        and name not in get_dead_letter_names(record) | {ordering.topic for ordering in record.ordering}
+    ):
         yield (
             "name",
             f"Ordering is not stated for {name}.",
@@ -201,7 +205,7 @@ def ordering_uncovered(place: Place[Topic]) -> Said:
 
 
 @rule("strict-without-key", Severity.ERROR, "Strict order without a key", on=Ordering)
-def strict_without_key(place: Place[Ordering]) -> Said:
+def check_strict_without_key(place: Place[Ordering]) -> RuleResults:
     """A broker keeps the order within one partition, and the key determines the partition. Without a key, messages are
     distributed, and two messages of the same order can be processed in the wrong sequence.
 
@@ -209,7 +213,7 @@ def strict_without_key(place: Place[Ordering]) -> Said:
 
     State the topic's key, use one partition, or choose a weaker guarantee.
     """
-    topic = topic_named(place.record, place.part.topic)
+    topic = find_topic(place.record, place.part.topic)
     if place.part.guarantee == "strict" and topic is not None and topic.key is None and (topic.partitions or 1) > 1:
         yield (
             "guarantee",
@@ -219,7 +223,7 @@ def strict_without_key(place: Place[Ordering]) -> Said:
 
 
 @rule("strict-scope-differs", Severity.ERROR, "Ordering scope and key differ", on=Ordering)
-def strict_scope_differs(place: Place[Ordering]) -> Said:
+def check_strict_scope_differs(place: Place[Ordering]) -> RuleResults:
     """Only messages with the same key are kept in order. If order is promised per customer but the key is the order id,
     two orders of one customer can be processed in the wrong sequence.
 
@@ -227,7 +231,7 @@ def strict_scope_differs(place: Place[Ordering]) -> Said:
 
     Use the same field for the scope and the key.
     """
-    row, topic = place.part, topic_named(place.record, place.part.topic)
+    row, topic = place.part, find_topic(place.record, place.part.topic)
     if row.guarantee != "strict" or row.scope is None or topic is None or (topic.partitions or 1) == 1:
         return
     if row.scope.lower() == "global":
@@ -241,7 +245,7 @@ def strict_scope_differs(place: Place[Ordering]) -> Said:
 
 
 @rule("strict-scope-missing", Severity.WARNING, "Scope of strict ordering missing", on=Ordering)
-def strict_scope_missing(place: Place[Ordering]) -> Said:
+def check_strict_scope_missing(place: Place[Ordering]) -> RuleResults:
     """Strict order always applies within a scope: a tenant, an order, or the whole topic if it has one partition.
     Consumers need to know which.
 
@@ -254,7 +258,7 @@ def strict_scope_missing(place: Place[Ordering]) -> Said:
 
 
 @rule("strict-with-dead-letters", Severity.HINT, "Dead letters break the order", on=Ordering)
-def strict_with_dead_letters(place: Place[Ordering]) -> Said:
+def check_strict_with_dead_letters(place: Place[Ordering]) -> RuleResults:
     """When a message becomes a dead letter, the messages after it are still processed. If it is redriven later, it
     arrives after them.
 
@@ -264,7 +268,7 @@ def strict_with_dead_letters(place: Place[Ordering]) -> Said:
     Stop processing messages with the same key until this one is fixed, or ignore messages that are older than the
     current state. State your choice in the notes.
     """
-    topic = topic_named(place.record, place.part.topic)
+    topic = find_topic(place.record, place.part.topic)
     if place.part.guarantee == "strict" and topic is not None and topic.dead_letter and not place.part.notes:
         yield (
             "notes",
@@ -274,14 +278,14 @@ def strict_with_dead_letters(place: Place[Ordering]) -> Said:
 
 
 @rule("strict-on-queue", Severity.WARNING, "Strict order on a queue", on=Ordering)
-def strict_on_queue(place: Place[Ordering]) -> Said:
+def check_strict_on_queue(place: Place[Ordering]) -> RuleResults:
     """A queue delivers each message to any free consumer. With two consumers, the second message may be finished first.
 
     Bad: strict order on a queue. Good: a topic with a key, or a queue with one active consumer, stated in the notes.
 
     Use a topic with a key, or state how you make sure that only one consumer is active.
     """
-    topic = topic_named(place.record, place.part.topic)
+    topic = find_topic(place.record, place.part.topic)
     if place.part.guarantee == "strict" and topic is not None and topic.kind == "queue" and not place.part.notes:
         yield (
             "guarantee",
@@ -291,7 +295,7 @@ def strict_on_queue(place: Place[Ordering]) -> Said:
 
 
 @rule("fifo-without-order", Severity.HINT, "A FIFO queue without strict order", on=Ordering)
-def fifo_without_order(place: Place[Ordering]) -> Said:
+def check_fifo_without_order(place: Place[Ordering]) -> RuleResults:
     """“FIFO” and “no strict ordering” contradict each other. A FIFO queue delivers messages in order, but with several
     consumers or redelivery they may not be finished in order.
 
@@ -306,7 +310,7 @@ def fifo_without_order(place: Place[Ordering]) -> Said:
 
 
 @rule("deduplication-none", Severity.WARNING, "Duplicates are processed twice", on=Deduplication)
-def deduplication_none(place: Place[Deduplication]) -> Said:
+def check_deduplication_none(place: Place[Deduplication]) -> RuleResults:
     """Every broker delivers some messages again, for example after a crash, a timeout or a redrive. Without
     deduplication, they are processed twice.
 
@@ -323,7 +327,7 @@ def deduplication_none(place: Place[Deduplication]) -> Said:
 
 
 @rule("deduplication-window-short", Severity.WARNING, "Deduplication window too short", on=Deduplication)
-def deduplication_window_short(place: Place[Deduplication]) -> Said:
+def check_deduplication_window_short(place: Place[Deduplication]) -> RuleResults:
     """A message can be delivered again for as long as it is kept, by a replay or a redrive. If its id has been deleted
     by then, it is processed twice.
 
@@ -332,21 +336,21 @@ def deduplication_window_short(place: Place[Deduplication]) -> Said:
     Keep ids at least as long as the longest retention, including that of dead letters.
     """
     window = place.part.window
-    kept = [(to_seconds(topic.retention), topic) for topic in place.record.topics if topic.retention is not None]
-    if window is None or not kept:
+    retentions = [(to_seconds(topic.retention), topic) for topic in place.record.topics if topic.retention is not None]
+    if window is None or not retentions:
         return
-    longest, topic = max(kept, key=lambda each: each[0])
+    longest, topic = max(retentions, key=lambda entry: entry[0])
     if to_seconds(window) < longest:
-        kept_for = format_duration(topic.retention or "PT0S")
+        retention_text = format_duration(topic.retention or "PT0S")
         yield (
             "window",
-            f"Ids are kept for {format_duration(window)}, but {topic.name or 'a topic'} for {kept_for}.",
+            f"Ids are kept for {format_duration(window)}, but {topic.name or 'a topic'} for {retention_text}.",
             f"Use {topic.retention} or more.",
         )
 
 
 @rule("deduplication-below-retries", Severity.WARNING, "Deduplication window shorter than retries", on=Deduplication)
-def deduplication_below_retries(place: Place[Deduplication]) -> Said:
+def check_deduplication_below_retries(place: Place[Deduplication]) -> RuleResults:
     """A retry may repeat a call that succeeded. If its key is deleted before the last retry, the call is processed
     twice.
 
@@ -359,19 +363,21 @@ def deduplication_below_retries(place: Place[Deduplication]) -> Said:
         return
     for contract in place.record.contracts:
         policy = contract.policy
-        ends = [each for each in (policy.retry.compute_longest_ms(), policy.timeouts.total_ms) if each is not None]
-        if ends and policy.retry.max_retries and to_seconds(window) * 1_000 < min(ends):
+        limits_ms = [
+            limit for limit in (policy.retry.compute_longest_ms(), policy.timeouts.total_ms) if limit is not None
+        ]
+        if limits_ms and policy.retry.max_retries and to_seconds(window) * 1_000 < min(limits_ms):
             yield (
                 "window",
                 f"Ids are kept for {format_duration(window)}, but {contract.name or 'a call'} is retried for up to "
-                f"{min(ends):,} ms.",
-                f"Use {-(-min(ends) // 1_000):,} s or more.",
+                f"{min(limits_ms):,} ms.",
+                f"Use {-(-min(limits_ms) // 1_000):,} s or more.",
             )
             return
 
 
 @rule("check-then-insert", Severity.WARNING, "Event id not inserted first", on=Deduplication)
-def check_then_insert(place: Place[Deduplication]) -> Said:
+def check_insert_order(place: Place[Deduplication]) -> RuleResults:
     """If an event is delivered twice at the same time, both deliveries can look up the id, find nothing and process the
     event. To prevent this, insert the id under a unique key, in the same transaction as the effect.
 
@@ -406,7 +412,7 @@ def _is_atomic(notes: str) -> bool:
 
 
 @rule("deduplication-key-missing", Severity.WARNING, "Idempotency key is never sent", on=Deduplication)
-def deduplication_key_missing(place: Place[Deduplication]) -> Said:
+def check_deduplication_key_missing(place: Place[Deduplication]) -> RuleResults:
     """Deduplication by idempotency key needs a key in each call. If no contract names the header, consumers don't send
     one.
 
@@ -418,13 +424,13 @@ def deduplication_key_missing(place: Place[Deduplication]) -> Said:
     if (
         place.part.strategy == "idempotency_key"
         and contracts
-        and not any(each.idempotency_header for each in contracts)
+        and not any(contract.idempotency_header for contract in contracts)
     ):
         yield "strategy", "No contract names an idempotency header.", "Name it in the contract."
 
 
 @rule("lag-unstated", Severity.WARNING, "Acceptable lag missing", on=Consistency)
-def lag_unstated(place: Place[Consistency]) -> Said:
+def check_lag_unstated(place: Place[Consistency]) -> RuleResults:
     """“Eventual” can mean a second or a day. Alerts and users need a number.
 
     Bad: eventual. Good: eventual, at most 60 s.
@@ -440,7 +446,7 @@ def lag_unstated(place: Place[Consistency]) -> Said:
 
 
 @rule("strong-with-lag", Severity.WARNING, "Strong consistency with a lag", on=Consistency)
-def strong_with_lag(place: Place[Consistency]) -> Said:
+def check_strong_with_lag(place: Place[Consistency]) -> RuleResults:
     """Strong consistency means that everyone sees a change immediately. With a lag, or with events between the systems,
     consistency is eventual.
 
@@ -461,7 +467,7 @@ def strong_with_lag(place: Place[Consistency]) -> Said:
 
 
 @rule("lag-below-retries", Severity.WARNING, "The lag is shorter than a retry may take", on=Consistency)
-def lag_below_retries(place: Place[Consistency]) -> Said:
+def check_lag_below_retries(place: Place[Consistency]) -> RuleResults:
     """If a call with its retries may take 30 seconds, the data of both sides can differ for that long. A shorter
     acceptable lag is exceeded at the first failure.
 
@@ -470,7 +476,7 @@ def lag_below_retries(place: Place[Consistency]) -> Said:
     Accept a longer lag, or shorten the total timeout.
     """
     lag = place.part.max_lag_seconds
-    totals = [total for each in place.record.contracts if (total := each.policy.timeouts.total_ms) is not None]
+    totals = [total for contract in place.record.contracts if (total := contract.policy.timeouts.total_ms) is not None]
     if place.part.model in ("eventual", "causal") and lag is not None and totals and lag * 1_000 < max(totals):
         yield (
             "max_lag_seconds",
@@ -480,7 +486,7 @@ def lag_below_retries(place: Place[Consistency]) -> Said:
 
 
 @rule("orchestrator-missing", Severity.WARNING, "Saga without an orchestrator", on=Saga)
-def orchestrator_missing(place: Place[Saga]) -> Said:
+def check_orchestrator_missing(place: Place[Saga]) -> RuleResults:
     """When a step fails, one service must undo the previous steps, even after a crash. The record must name it.
 
     Bad: three steps, no orchestrator. Good: orchestrator order-service.
@@ -492,7 +498,7 @@ def orchestrator_missing(place: Place[Saga]) -> Said:
 
 
 @rule("saga-single-step", Severity.HINT, "A saga of one step", on=Saga)
-def saga_single_step(place: Place[Saga]) -> Said:
+def check_saga_single_step(place: Place[Saga]) -> RuleResults:
     """A saga undoes earlier steps when a later one fails. With a single step, there is nothing to undo.
 
     Example: one step, reserve stock. Either the other steps are missing, or a simple call is enough.

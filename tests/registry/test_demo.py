@@ -34,7 +34,7 @@ from registry.models import (
 )
 from registry.record import documents
 from registry.record.findings import Severity
-from registry.rules import ACROSS, Catalog, Facts, Landscape, Owner, check, check_across, facts
+from registry.rules import CROSS_RULES, Catalog, Facts, Landscape, Owner, check, check_across, collect_facts
 from registry.services.accounts import tokens
 from registry.services.audit import events
 from registry.services.live import board
@@ -55,7 +55,7 @@ def of(story_or_step: Any) -> str:
 
 
 def told(story: Story, step: Step) -> Facts:
-    return facts(documents.parse(step.document), Owner(story.slug, "1.0", step.reach))
+    return collect_facts(documents.parse(step.document), Owner(story.slug, "1.0", step.reach))
 
 
 def compared(story: Story) -> list[Facts]:
@@ -69,7 +69,7 @@ def warnings(story: Story, step: Step, others: Iterable[Story]) -> set[str]:
     errors.
     """
     record, own = documents.parse(step.document), told(story, step)
-    landscape = Landscape.of([own, *(each for other in others if other != story for each in compared(other))])
+    landscape = Landscape.from_facts([own, *(each for other in others if other != story for each in compared(other))])
     findings = [*check(record, CATALOG), *check_across(landscape, own, record)]
     assert [each for each in findings if each.severity == Severity.ERROR] == []
     return {each.key for each in findings if each.severity == Severity.WARNING}
@@ -89,7 +89,7 @@ def test_the_demo_has_something_to_learn_across_integrations() -> None:
         for story in STORIES
         if story.state != "retired"
         for key in warnings(story, story.steps[-1], STORIES)
-        if key.split()[0] in {rule.code for rule in ACROSS}
+        if key.split()[0] in {rule.code for rule in CROSS_RULES}
     }
     assert found == {("delivery-slots", "chain-budget"), ("orders-to-payments", "chain-impatient")}
 

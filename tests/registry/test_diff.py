@@ -149,7 +149,7 @@ def test_breaking_is_what_somebody_relies_on(path: tuple[str | int, ...], to: An
 
 
 def consequences(new: dict[str, Any]) -> list[str]:
-    return diff.consequences(documents.parse(OLD), documents.parse(new))
+    return diff.describe_consequences(documents.parse(OLD), documents.parse(new))
 
 
 def test_more_retries_are_said_in_time_and_calls() -> None:
@@ -240,7 +240,7 @@ def test_a_definition_breaks_by_what_it_says(path: tuple[str | int, ...], to: st
         place = place[step]
     place[path[-1]] = to
     records = (documents.parse(DEFINED), documents.parse(new))
-    told = diff.consequences(*records)
+    told = diff.describe_consequences(*records)
     last = ["Breaking: consumers of the approved version may fail."] if breaking else []
     assert told == [*([said] if said else []), *last]
 
@@ -253,7 +253,7 @@ def test_sources_too_long_together_are_not_weighed_but_count_as_breaking() -> No
         proto = f'syntax = "proto3"; message {word} {{}} {messages}'
         contracts = [{"name": f"api-{n}", "definition": {"proto": f"{proto} message N{n} {{}}"}} for n in range(8)]
         records.append(documents.parse({"contracts": contracts}))
-    told = diff.consequences(*records)
+    told = diff.describe_consequences(*records)
     assert told[-1].startswith("Breaking: ")
     assert "api-0: the message x is gone" in told
     assert not any(each.startswith("api-7: ") for each in told)

@@ -8,11 +8,11 @@ from registry.importers import read
 from registry.record import documents
 from registry.record.findings import Severity
 from registry.rules import check
-from registry.rules.completeness import TABLE
+from registry.rules.completeness import REQUIREMENTS
 from registry.skeletons import TEMPLATES, Template, completed, template
 from tests.registry.importers.corpus import own
 
-ABSENCES = {each.code for each in TABLE}
+ABSENCES = {each.code for each in REQUIREMENTS}
 ALSO = {"alert-without-route"}
 """Findings that are caused by fields that were left open."""
 NAMES = [each.name for each in TEMPLATES]

@@ -9,9 +9,21 @@ from registry.models import IndexedContract, IndexedEvent, IndexedTopic, Revisio
 from registry.record import DesignRecord, pointers
 from registry.record.base import to_seconds
 from registry.record.findings import Finding
-from registry.rules import Call, Event, Facts, Impact, Landscape, Numbers, Owner, Topic, check_across, facts, impact
+from registry.rules import (
+    Call,
+    Event,
+    Facts,
+    Impact,
+    Landscape,
+    Numbers,
+    Owner,
+    Topic,
+    assess_impact,
+    check_across,
+    collect_facts,
+)
 from registry.rules.chains import MAX_CHAIN_LENGTH
-from registry.rules.completeness import CALLS
+from registry.rules.completeness import CALL_PROTOCOLS
 
 MAX_REACHED = 1_500
 """The maximum number of systems examined upstream and downstream each, the nearest first. Only extremely connected
@@ -70,32 +82,34 @@ JOIN registry_revision revision ON revision.id = call.revision_id
 JOIN registry_integration integration ON integration.id = revision.integration_id
 WHERE integration.slug <> %(own)s
 ORDER BY call.id
-""".replace("IS_CALL", f"call.is_compared AND call.protocol IN {CALLS} AND '' NOT IN (consumer_slug, provider_slug)")
+""".replace(
+    "IS_CALL", f"call.is_compared AND call.protocol IN {CALL_PROTOCOLS} AND '' NOT IN (consumer_slug, provider_slug)"
+)
 # Matches the condition of the two partial indexes, so that they are used. Contracts without a consumer or provider
 # aren't part of a chain.
 
 
 def findings(revision: Revision, record: DesignRecord) -> list[Finding]:
     """Return the findings of the rules that compare this record with other integrations."""
-    own = facts(record, Owner(revision.integration.slug, revision.version, revision.state))
+    own = collect_facts(record, Owner(revision.integration.slug, revision.version, revision.state))
     return check_across(around(own), own, record)
 
 
 def impact_of(revision: Revision, before: DesignRecord | None, after: DesignRecord) -> list[Impact]:
     """Return the effects on other integrations if `after` replaces `before`, with at most three statements."""
     owner = Owner(revision.integration.slug, revision.version, revision.state)
-    old, new = facts(before, owner) if before is not None else Facts(owner), facts(after, owner)
+    old, new = collect_facts(before, owner) if before is not None else Facts(owner), collect_facts(after, owner)
     both = Facts(owner, old.calls + new.calls, old.topics + new.topics, old.events + new.events)
     calls, is_whole = calls_near(both)
     topics, events = _namesakes(both)
-    return impact(old, new, Facts(Owner(""), tuple(calls), tuple(topics), tuple(events)), is_whole=is_whole)
+    return assess_impact(old, new, Facts(Owner(""), tuple(calls), tuple(topics), tuple(events)), is_complete=is_whole)
 
 
 def around(own: Facts) -> Landscape:
     """Return the facts of a record together with all related ones, with at most three statements."""
     calls, is_whole = calls_near(own)
     topics, events = _namesakes(own)
-    return Landscape([*own.calls, *calls], [*own.topics, *topics], [*own.events, *events], is_whole=is_whole)
+    return Landscape([*own.calls, *calls], [*own.topics, *topics], [*own.events, *events], is_complete=is_whole)
 
 
 def calls_near(own: Facts) -> tuple[list[Call], bool]:
@@ -184,7 +198,9 @@ def everything() -> list[Facts]:
     def of(owner: Owner) -> tuple[Owner, list[Call], list[Topic], list[Event]]:
         return told.setdefault(owner.slug, (owner, [], [], []))
 
-    for row in IndexedContract.objects.filter(is_compared=True, protocol__in=CALLS).order_by("id").values_list(*CALL):
+    for row in (
+        IndexedContract.objects.filter(is_compared=True, protocol__in=CALL_PROTOCOLS).order_by("id").values_list(*CALL)
+    ):
         one = call((*row[:-1], json.dumps(row[-1])))
         of(one.owner)[1].append(one)
     for row in IndexedTopic.objects.described_by_several("name").values_list(*OWNER, *TOPIC):

@@ -23,7 +23,7 @@ from registry.models import (
 from registry.record import DesignRecord
 from registry.record.findings import Finding, Severity
 from registry.record.ordering import Ordering
-from registry.rules.facts import environments, numbers
+from registry.rules.facts import compute_numbers, compute_overrides
 from registry.services import search_entries
 
 MAX_SEARCH_TEXT_LENGTH = 20_000
@@ -120,8 +120,8 @@ def _contracts(revision: Revision, record: DesignRecord) -> list[IndexedContract
             consumer_slug=each.consumer or "",
             provider_slug=each.provider or "",
             criticality=record.overview.criticality or "",
-            **asdict(numbers(each.policy)),
-            environments=environments(each.policy),
+            **asdict(compute_numbers(each.policy)),
+            environments=compute_overrides(each.policy),
             is_compared=is_compared,
         )
         for each in record.contracts

@@ -14,7 +14,7 @@ from registry.models import Contribution, Event, Integration, Person, Revision, 
 from registry.models.audit import IMPORTED, SAVED
 from registry.record import SECTIONS, DesignRecord, documents
 from registry.record.findings import Finding, InvalidRecord, Problem
-from registry.rules import check, in_order
+from registry.rules import check, sort_findings
 from registry.services import locks
 from registry.services.audit import events
 from registry.services.authoring import across, indexing
@@ -156,7 +156,7 @@ def found_in(revision: Revision, record: DesignRecord) -> list[Finding]:
 def found_in_full(revision: Revision, record: DesignRecord) -> list[Finding]:
     """Return the same with the details of all other integrations, for storing."""
     with scoping.lifted():
-        return in_order(record, [*check(record, entries.names_in(record)), *across.findings(revision, record)])
+        return sort_findings(record, [*check(record, entries.names_in(record)), *across.findings(revision, record)])
 
 
 def found_on_saving(revision: Revision, record: DesignRecord) -> list[Finding]:

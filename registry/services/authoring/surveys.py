@@ -9,7 +9,7 @@ from django.db.models import Max
 from django.utils import timezone
 
 from registry.models import Integration, Survey, SurveyFinding
-from registry.rules import Seen, survey
+from registry.rules import CrossFinding, survey
 from registry.services.authoring import across
 
 MAX_UNSURVEYED = timedelta(minutes=15)
@@ -40,7 +40,7 @@ def _take() -> Survey | None:
     return taken
 
 
-def _rows(taken: Survey, seen: Iterable[Seen]) -> Iterator[SurveyFinding]:
+def _rows(taken: Survey, seen: Iterable[CrossFinding]) -> Iterator[SurveyFinding]:
     seen = list(seen)
     known = dict(Integration.objects.filter(slug__in={each.slug for each in seen}).values_list("slug", "pk"))
     for each in seen:

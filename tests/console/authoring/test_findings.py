@@ -9,7 +9,7 @@ from django.urls import reverse
 
 from console.authoring import rule_guides
 from registry.models import Integration, Person, Review
-from registry.rules import ACROSS, RULES
+from registry.rules import CROSS_RULES, RULES
 from registry.services.authoring import integrations, lifecycle, surveys
 from registry.services.review import submitting
 from tests import landscape
@@ -140,4 +140,4 @@ def test_rules_are_searched_by_words_and_severity(by_ann: Client) -> None:
     every = by_ann.get("/rules/")
     assert every.context["count"] == len(RULES)
     assert next(iter(every.context["groups"])) == "Across integrations"
-    assert len(every.context["groups"]["Across integrations"]) == len(ACROSS)
+    assert len(every.context["groups"]["Across integrations"]) == len(CROSS_RULES)

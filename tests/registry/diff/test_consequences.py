@@ -5,8 +5,8 @@ from typing import Any
 
 import pytest
 
-from registry.diff import Consequence, compare, consequences, weigh
-from registry.diff.consequence import ratio
+from registry.diff import Consequence, assess, compare, describe_consequences
+from registry.diff.consequence import format_ratio
 from registry.record import documents
 from tests.registry.rules.sample import SAMPLE, spoiled
 
@@ -15,7 +15,7 @@ POLICY = "contracts.0.policy"
 
 def weighed(before: dict[str, Any], changes: dict[str, Any]) -> list[Consequence]:
     old, new = documents.parse(spoiled(before)), documents.parse(spoiled(changes))
-    return weigh(old, new, compare(old, new))
+    return assess(old, new, compare(old, new))
 
 
 def told(changes: dict[str, Any], before: dict[str, Any] | None = None) -> list[str]:
@@ -196,7 +196,7 @@ def test_the_way_back_is_as_good_as_the_way_there_is_bad(changes: dict[str, Any]
 
 
 def test_a_first_version_tells_what_weighs_most() -> None:
-    assert consequences(None, documents.parse(SAMPLE)) == [
+    assert describe_consequences(None, documents.parse(SAMPLE)) == [
         "payments-api: worst-case time per call 6.6 s",
         "payments-api: calls to the provider at worst 3",
     ]
@@ -224,7 +224,7 @@ def test_every_consequence_leads_to_a_field() -> None:
     ],
 )
 def test_a_ratio_is_said_as_one_would(was: int | None, now: int | None, said: str) -> None:
-    assert ratio(was, now) == said
+    assert format_ratio(was, now) == said
 
 
 def test_many_operations_called_otherwise_are_told_at_once() -> None:

@@ -10,7 +10,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from registry.diff import Change, breaks, compare, consequences, is_breaking
+from registry.diff import Change, breaks, compare, describe_consequences, is_breaking
 from registry.record import DesignRecord, documents, pointers
 from registry.record.base import Part
 from tests.registry.rules.sample import SAMPLE
@@ -81,7 +81,7 @@ def shuffled(value: Any, chance: random.Random) -> Any:
 @given(records())
 def test_a_record_does_not_differ_from_itself(record: DesignRecord) -> None:
     again = documents.parse(documents.dump(record))
-    assert (compare(record, again), consequences(record, again)) == ([], [])
+    assert (compare(record, again), describe_consequences(record, again)) == ([], [])
 
 
 @given(records(), records())
@@ -122,7 +122,7 @@ def test_changes_stay_what_they_are_where_items_stand_in_another_order(chance: r
 def test_a_change_is_breaking_by_one_of_its_parts(old: DesignRecord, new: DesignRecord) -> None:
     changes = compare(old, new)
     assert is_breaking(changes) is any(breaks(each) for each in changes)
-    assert all(str(each) for each in consequences(old, new))
+    assert all(str(each) for each in describe_consequences(old, new))
 
 
 # --- size -------------------------------------------------------------------------------------------------------------
@@ -162,7 +162,7 @@ def test_two_hundred_contracts_of_two_hundred_operations_are_compared_in_about_a
     began = time.process_time()
     changes = compare(old, new)
     compared = time.process_time() - began
-    consequences(old, new)
+    describe_consequences(old, new)
     told = time.process_time() - began - compared
     print(f"{what}: {len(changes):,} changes in {compared:.2f} s, consequences in {told:.2f} s")
     assert compared < 4, "four times what it takes on a slow machine"

@@ -11,7 +11,7 @@ from hypothesis import strategies as st
 
 from registry.record import DesignRecord, documents, pointers
 from registry.record.findings import Finding, RelatedPlace, Severity
-from registry.rules import ACROSS, RULES, Facts, Landscape, Owner, check_across, facts, survey
+from registry.rules import CROSS_RULES, RULES, Facts, Landscape, Owner, check_across, collect_facts, survey
 from registry.rules.across import MAX_OTHERS, MIRRORS
 from tests.strategies import records
 
@@ -61,12 +61,14 @@ def event(schema: str, kind: str = "com.example.order.placed.v1") -> DesignRecor
 def said(**told: DesignRecord) -> list[Said]:
     """Return the findings of the first record. The others are in force, except for slugs that begin with `draft`."""
     known = [_facts(slug, each) for slug, each in told.items()]
-    found = check_across(Landscape.of(known), known[0], next(iter(told.values())))
+    found = check_across(Landscape.from_facts(known), known[0], next(iter(told.values())))
     return [(f.code, f.severity, f.path, f.message, f.fix, [each.title for each in f.others]) for f in found]
 
 
 def _facts(slug: str, told: DesignRecord) -> Facts:
-    return facts(told, Owner(slug.replace("_", "-"), "1.0", "draft" if slug.startswith("draft") else "approved"))
+    return collect_facts(
+        told, Owner(slug.replace("_", "-"), "1.0", "draft" if slug.startswith("draft") else "approved")
+    )
 
 
 CASES: list[tuple[dict[str, DesignRecord], list[Said]]] = [
@@ -299,9 +301,9 @@ def test_a_rule_says_what_is_wrong_where_with_whom_and_how_to_mend_it(
 
 
 def test_every_rule_across_integrations_has_its_case_and_never_stops_a_submission() -> None:
-    assert {expected[0][0] for _, expected in CASES} == {rule.code for rule in ACROSS}
-    assert {rule.severity for rule in ACROSS} == {W}
-    assert all(RULES[rule.code] is rule for rule in ACROSS)
+    assert {expected[0][0] for _, expected in CASES} == {rule.code for rule in CROSS_RULES}
+    assert {rule.severity for rule in CROSS_RULES} == {W}
+    assert all(RULES[rule.code] is rule for rule in CROSS_RULES)
 
 
 SILENT = {
@@ -332,14 +334,14 @@ def test_one_step_between_criticalities_is_no_news() -> None:
 def test_numbers_are_said_to_be_the_least_where_not_all_was_looked_at() -> None:
     told = {"own": record(calls("a", "b", retries=4)), "below": record(calls("b", "c", retries=4))}
     known = [_facts(slug, each) for slug, each in told.items()]
-    [found] = check_across(Landscape.of(known, is_whole=False), known[0], told["own"])
+    [found] = check_across(Landscape.from_facts(known, is_complete=False), known[0], told["own"])
     assert found.message == "5 attempts × 5 = at least 25 calls reach c at worst: a → b → c."
 
 
 def test_only_so_many_others_are_named() -> None:
     own = topic(partitions=12)
     known = [_facts("own", own), *(_facts(f"other-{n}", topic(partitions=6)) for n in range(30))]
-    [found] = check_across(Landscape.of(known), known[0], own)
+    [found] = check_across(Landscape.from_facts(known), known[0], own)
     assert found.message == "orders.events has 12 partitions here, 6 in other-0, other-1, other-2 and 27 others."
     assert len(found.others) == MAX_OTHERS
 
@@ -365,8 +367,8 @@ def test_a_survey_tells_each_thing_once() -> None:
 
 @given(st.lists(records(), min_size=1, max_size=4))
 def test_any_records_can_be_compared_and_every_finding_points_at_a_field(drawn: list[DesignRecord]) -> None:
-    known = [facts(each, Owner(f"i-{place}", "0.1", "draft")) for place, each in enumerate(drawn)]
-    landscape = Landscape.of(known)
+    known = [collect_facts(each, Owner(f"i-{place}", "0.1", "draft")) for place, each in enumerate(drawn)]
+    landscape = Landscape.from_facts(known)
     for own, each in zip(known, drawn, strict=True):
         for finding in check_across(landscape, own, each):
             pointers.resolve(each, finding.path)

@@ -85,7 +85,7 @@ def test_what_lies_below_and_above_is_found_with_the_shortest_ways(known: list[C
     network = Network(known)
     for call in known:
         for ahead in (True, False):
-            ways = list(network.beyond(call, ahead=ahead))
+            ways = list(network.iter_chains(call, ahead=ahead))
             ends = {way[-1 if ahead else 0]: len(way) for way in ways}
             assert ends == hops(known, call, ahead=ahead)
             assert [len(way) for way in ways] == sorted(len(way) for way in ways)
@@ -100,11 +100,13 @@ def test_budgets_are_those_of_the_slowest_below_and_the_least_patient_above(know
     for call in known:
         below = hops(known, call, ahead=True, open_only="ends_ms")
         ends = [each.numbers.ends_ms for each in below if each.numbers.ends_ms is not None]
-        slowest = network.slowest_below(call)
+        slowest = network.find_slowest_below(call)
         assert (slowest and slowest[0]) == max(ends, default=None)
         above = hops(known, call, ahead=False, open_only="waits_ms")
         waits = sorted(each.numbers.waits_ms for each in above if each.numbers.waits_ms is not None)
-        assert [each[0] for each in network.impatient_above(call, below_ms=4)] == [each for each in waits if each < 4]
+        assert [each[0] for each in network.list_impatient_callers(call, below_ms=4)] == [
+            each for each in waits if each < 4
+        ]
 
 
 @given(calls())
@@ -119,7 +121,7 @@ def test_a_circle_is_the_shortest_there_is(known: list[Call]) -> None:
             if each.consumer == chain[-1].provider and each.provider == call.consumer
         ]
         foreign = [each for each in closing if len(each) > 2 or each[1].owner.slug != call.owner.slug]
-        circle = network.circle(call)
+        circle = network.find_circle(call)
         assert (circle and len(circle)) == min((len(each) for each in foreign or closing), default=None)
         assert circle is None or circle in closing
 

@@ -5,8 +5,8 @@ from typing import Any
 import pytest
 
 from registry.record.findings import Finding
-from registry.rules import ACROSS, RULES
-from registry.rules.completeness import TABLE
+from registry.rules import CROSS_RULES, RULES
+from registry.rules.completeness import REQUIREMENTS
 
 from .sample import findings_of
 
@@ -2002,5 +2002,5 @@ def test_a_rule_says_what_is_wrong_where_and_how_to_mend_it(
 
 
 def test_every_rule_has_its_case() -> None:
-    of_one_record = set(RULES) - {rule.code for rule in ACROSS}
-    assert {said[0][0] for _, said in SPOILED} | {needed.code for needed in TABLE} == of_one_record
+    of_one_record = set(RULES) - {rule.code for rule in CROSS_RULES}
+    assert {said[0][0] for _, said in SPOILED} | {needed.code for needed in REQUIREMENTS} == of_one_record

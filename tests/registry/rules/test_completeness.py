@@ -7,7 +7,7 @@ import pytest
 from registry.record import documents
 from registry.record.findings import Finding, Severity
 from registry.rules import RULES, check
-from registry.rules.completeness import CRITICALITIES, TABLE, Needed
+from registry.rules.completeness import CRITICALITIES, REQUIREMENTS, Requirement
 
 from .sample import SAMPLE, findings_of, spoiled
 
@@ -56,7 +56,7 @@ WHERE = {
 LETTERS = {Severity.ERROR: "E", Severity.WARNING: "W", Severity.HINT: "H"}
 
 
-def severities(needed: Needed, criticality: str) -> str:
+def severities(needed: Requirement, criticality: str) -> str:
     """Return the severities as letters, if all fields of a table row are missing at this criticality."""
     where = WHERE[needed.part.__name__]
     changes = {"overview.criticality": criticality} | EMPTY[WITH_PROTOCOL.get(needed.code, "rest")]
@@ -64,8 +64,8 @@ def severities(needed: Needed, criticality: str) -> str:
     return "".join(LETTERS[finding.severity] for finding in findings_of(needed.code, changes))
 
 
-@pytest.mark.parametrize("needed", TABLE, ids=lambda needed: needed.code)
-def test_what_is_left_out_is_found_as_severe_as_the_table_says(needed: Needed) -> None:
+@pytest.mark.parametrize("needed", REQUIREMENTS, ids=lambda needed: needed.code)
+def test_what_is_left_out_is_found_as_severe_as_the_table_says(needed: Requirement) -> None:
     if needed.code == "criticality-missing":
         assert severities(needed, "low") == "E"
         return

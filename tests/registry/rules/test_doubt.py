@@ -3,7 +3,7 @@
 import pytest
 
 from registry.record.policy import Retry
-from registry.rules.retry import _retries_after_doubt
+from registry.rules.retry import _may_repeat_completed_call
 
 
 @pytest.mark.parametrize(
@@ -17,4 +17,4 @@ from registry.rules.retry import _retries_after_doubt
     ],
 )
 def test_only_a_plain_refusal_leaves_no_doubt(retry: dict[str, object], doubtful: bool) -> None:
-    assert _retries_after_doubt(Retry.model_validate(retry)) is doubtful
+    assert _may_repeat_completed_call(Retry.model_validate(retry)) is doubtful

@@ -6,7 +6,7 @@ from hypothesis import given
 
 from registry.record import DesignRecord
 from registry.record.findings import RelatedPlace
-from registry.rules import Facts, Impact, Owner, facts, impact
+from registry.rules import Facts, Impact, Owner, assess_impact, collect_facts
 from tests.registry.rules.test_across import calls, event, record, topic
 from tests.strategies import records
 
@@ -14,15 +14,15 @@ from tests.strategies import records
 def noticed(before: DesignRecord | None, after: DesignRecord, **others: DesignRecord) -> list[Impact]:
     """Return the effects on the other integrations, each of which has version 1.0 in force."""
     owner = Owner("orders-to-payments", "1.1", "draft")
-    told = [facts(each, Owner(slug.replace("_", "-"), "1.0", "approved")) for slug, each in others.items()]
+    told = [collect_facts(each, Owner(slug.replace("_", "-"), "1.0", "approved")) for slug, each in others.items()]
     elsewhere = Facts(
         Owner(""),
         tuple(call for each in told for call in each.calls),
         tuple(each for one in told for each in one.topics),
         tuple(each for one in told for each in one.events),
     )
-    old = facts(before, owner) if before else Facts(owner)
-    return impact(old, facts(after, owner), elsewhere)
+    old = collect_facts(before, owner) if before else Facts(owner)
+    return assess_impact(old, collect_facts(after, owner), elsewhere)
 
 
 SHOP = record(calls("shop", "orders", retries=1, total=2_000, limit=100))

@@ -5,7 +5,7 @@ from hypothesis import given
 
 from registry.record import SECTIONS, DesignRecord, documents, pointers
 from registry.record.findings import Finding, Severity
-from registry.rules import RULES, Catalog, check, summary
+from registry.rules import RULES, Catalog, check, count_by_severity
 from tests.strategies import records
 
 from .sample import CATALOG, SAMPLE
@@ -40,7 +40,7 @@ def test_every_rule_is_explained(rule: object) -> None:
 
 def test_findings_are_counted_by_severity() -> None:
     errors = [Finding("a", Severity.ERROR, "", "", ""), Finding("b", Severity.ERROR, "", "", "")]
-    assert summary(errors) == {Severity.ERROR: 2, Severity.WARNING: 0, Severity.HINT: 0}
+    assert count_by_severity(errors) == {Severity.ERROR: 2, Severity.WARNING: 0, Severity.HINT: 0}
 
 
 def test_the_catalog_is_asked_only_where_there_is_one() -> None:

@@ -13,7 +13,7 @@ from pytest_django import DjangoAssertNumQueries
 from registry.models import IndexedContract, Integration, Person, Review, Revision
 from registry.record import DesignRecord, documents
 from registry.record.findings import Finding
-from registry.rules import Owner, facts
+from registry.rules import Owner, collect_facts
 from registry.services.authoring import across, integrations, lifecycle, revisions
 from registry.services.authoring import across as landscapes
 from registry.services.review import submitting
@@ -154,7 +154,7 @@ def test_however_many_there_are_the_neighbourhood_is_three_statements(
     told = documents.parse(
         sample.document(topics=[{"name": "orders.events"}], events=[{"name": "order.PLACED", "type": "com.example"}])
     )
-    own = facts(told, Owner("orders-to-payments", "0.1", "draft"))
+    own = collect_facts(told, Owner("orders-to-payments", "0.1", "draft"))
     for size in (1, 30):
         for number in range(size):
             more = document("stock-api", "order-service", f"stock-{size}-{number}")
@@ -162,7 +162,7 @@ def test_however_many_there_are_the_neighbourhood_is_three_statements(
         with django_assert_num_queries(3):
             across.around(own)
     with django_assert_num_queries(0):
-        across.around(facts(DesignRecord(), Owner("empty")))
+        across.around(collect_facts(DesignRecord(), Owner("empty")))
 
 
 def test_far_more_than_anybody_could_act_on_is_cut_off_and_said_to_be(
@@ -209,8 +209,8 @@ def test_any_record_is_read_from_the_index_as_it_tells_itself(draft: Revision, r
     kept = documents.parse(documents.dump(record))
     revisions.write(draft.integration, draft, kept, at=draft.updated_at)
     draft.integration.save()
-    told = facts(kept, Owner("orders-to-payments", "0.1", "draft"))
-    elsewhere = facts(kept, Owner("elsewhere", "0.1", "draft"))
+    told = collect_facts(kept, Owner("orders-to-payments", "0.1", "draft"))
+    elsewhere = collect_facts(kept, Owner("elsewhere", "0.1", "draft"))
     around = across.around(elsewhere)
 
     def plain(each: Any) -> dict[str, Any]:

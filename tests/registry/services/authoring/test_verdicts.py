@@ -151,7 +151,7 @@ def test_proto_change_is_breaking_after_many_new_fields_and_not_compared_beyond_
         for message in ("message A { int32 id = 1; }", f"message A {{ {new_fields} string id = 1; }}")
     )
     assert verdicts.judge_records(old, new).name == "breaking"
-    monkeypatch.setattr(changes, "MAX_WEIGHED", 100)
+    monkeypatch.setattr(changes, "MAX_ASSESSED_LENGTH", 100)
     assert verdicts.judge_records(old, new).name == "not_compared"
 
 
