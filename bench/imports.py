@@ -93,7 +93,7 @@ def as_archive(count: int) -> bytes:
     part = yaml.safe_dump({"item": next(iter(PATH.values())), "components": {"schemas": SCHEMA}})
     paths = "".join(f"  /things-{n}/{{id}}: {{$ref: '{n}.yaml#/item'}}\n" for n in range(count))
     parts = [(f"{n}.yaml", part.replace("NUMBER", str(n)).encode()) for n in range(count)]
-    return archives.packed([("openapi.yaml", f"openapi: 3.1.0\npaths:\n{paths}".encode()), *parts])
+    return archives.pack([("openapi.yaml", f"openapi: 3.1.0\npaths:\n{paths}".encode()), *parts])
 
 
 def prepare() -> None:

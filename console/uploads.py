@@ -73,4 +73,4 @@ def uploaded(request: PageRequest) -> tuple[str, bytes] | None:
         return files[0] if files else None
     folders = {path.partition("/")[0] for path, _ in files}
     with uploads.as_invalid():
-        return folders.pop() if len(folders) == 1 else f"{len(files):,} files", archives.packed(files)
+        return folders.pop() if len(folders) == 1 else f"{len(files):,} files", archives.pack(files)

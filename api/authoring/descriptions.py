@@ -104,7 +104,7 @@ class DescriptionList(Endpoint):
         permissions.require_writer(by, owner)
         wanted = query_params.of(request, {"filename": (), "main": (), "contract": (), "only": ()})
         with uploads.as_invalid(wanted["filename"]):
-            folder = Folder.of(imports.file_in(request), wanted["filename"])
+            folder = Folder.from_upload(imports.file_in(request), wanted["filename"])
         selection = description_updates.Selection(wanted["contract"], uploads.selected(wanted["only"]), wanted["main"])
         draft = description_updates.apply(owner, description_updates.read(owner, folder, selection), by=by)
         return said(DescriptionUpdate(**dict(_listed(draft or _revision(slug, ""))), changed=draft is not None))

@@ -30,7 +30,7 @@ def overview(request: PageRequest, slug: str) -> HttpResponse:
     context = _context(request, slug)
     revision = context["revision"]
     kept = list(Description.objects.of(revision).select_related("saved_by"))
-    context["descriptions"] = [(each, importers.label(each.format)) for each in kept]
+    context["descriptions"] = [(each, importers.get_label(each.format)) for each in kept]
     context["sources"] = context["integration"].followed_sources.select_related("followed_by")
     changed = [each for each in kept if each.revision_id == revision.pk]
     if changed and revision.based_on_id and revision.approved_at is None:

@@ -12,7 +12,7 @@ from django.http import QueryDict
 
 from console.authoring import progress
 from registry import diff, importers, names, skeletons
-from registry.importers import Description, Folder, Imported, ImportOptions, Note, Role, Sides, updates
+from registry.importers import Description, Folder, ImportOptions, ImportResult, Note, Role, Sides, updates
 from registry.merge import Conflict, Side
 from registry.models import Revision, System, Upload
 from registry.record import SECTIONS, DesignRecord, documents, labels
@@ -110,7 +110,7 @@ class Preview:
 
     upload: Upload
     answers: Answers
-    found: Imported
+    found: ImportResult
     asks_sides: bool
     before: DesignRecord | None
     imported: DesignRecord
@@ -134,10 +134,10 @@ class Preview:
     @property
     def descriptions(self) -> list[Description]:
         """The API descriptions to keep, with the names that they have in the record."""
-        guessed = importers.guessed_sides(self.found) or Sides()
+        guessed = importers.guess_sides(self.found) or Sides()
         name = self.answers.contract if self.has_one_contract else ""
         return [
-            updates.fitted(each, guessed, self.answers.sides, name if "contracts" in each.document else "")
+            updates.adapt_description(each, guessed, self.answers.sides, name if "contracts" in each.document else "")
             for each in self.found.descriptions
         ]
 
@@ -162,15 +162,15 @@ def preview(upload: Upload, answers: Answers | None, draft: Revision | None) -> 
     before = draft.record if draft else None
     said = answers or Answers(format=upload.format, usual=draft is None)
     found = _read(upload, said)
-    guessed = importers.guessed_sides(found)
+    guessed = importers.guess_sides(found)
     document = found.document
     if guessed is not None:
         said = said if answers else _first_answers(said, guessed, found, before)
         known = _known(said)
         if (found.format == "asyncapi" or "events" in document) and _would_differ(said, guessed, known):
             found = _read(upload, said, known)
-            guessed = importers.guessed_sides(found) or guessed
-        document = importers.with_sides(found.document, guessed, said.sides, known)
+            guessed = importers.guess_sides(found) or guessed
+        document = importers.apply_sides(found.document, guessed, said.sides, known)
     if answers is None:
         purpose = "" if draft else document.get("overview", {}).get("purpose", "")
         said = replace(said, name=found.title, purpose=purpose, contract=_target(document, before))
@@ -198,9 +198,9 @@ def suggested(name: str) -> str:
     return names.slug(name)
 
 
-def _read(upload: Upload, said: Answers, known: Mapping[str, Mapping[str, str]] | None = None) -> Imported:
+def _read(upload: Upload, said: Answers, known: Mapping[str, Mapping[str, str]] | None = None) -> ImportResult:
     contacts = [(known or {}).get(each, {}).get("contact", "") for each in (said.own, said.other)]
-    domain = next((found for each in contacts if (found := importers.owner(_mail(each), []))), "")
+    domain = next((found for each in contacts if (found := importers.guess_domain(_mail(each), []))), "")
     only = (*said.only, *uploads.selected(said.paths))
     asked = ImportOptions(only=only, main=said.main, sides=said.sides if said.own else Sides(), domain=domain)
     return uploads.read(bytes(upload.content), upload.filename, said.format or upload.format, asked)
@@ -216,7 +216,7 @@ def _would_differ(said: Answers, guessed: Sides, known: Mapping[str, Mapping[str
     return said.sides != guessed or any(each.get("contact") for each in known.values())
 
 
-def _first_answers(said: Answers, guessed: Sides, found: Imported, before: DesignRecord | None) -> Answers:
+def _first_answers(said: Answers, guessed: Sides, found: ImportResult, before: DesignRecord | None) -> Answers:
     """Take the parties from the draft, or else guess them from the file and match them with the catalog."""
     role: Role = guessed.described or "provider"
     stated = {each.role: each.system or "" for each in reversed(before.parties)} if before else {}
@@ -270,7 +270,7 @@ def _with_answers(document: dict[str, Any], said: Answers, before: DesignRecord 
     for section, values in (("overview", overview), ("sla", {"rto": said.rto, "rpo": said.rpo})):
         given = {name: value for name, value in values.items() if value}
         made |= {section: {**made.get(section, {}), **given}} if given else {}
-    return updates.with_contract_name(made, said.contract) if _has_one_contract(made) else made
+    return updates.rename_contract(made, said.contract) if _has_one_contract(made) else made
 
 
 def _has_one_contract(document: dict[str, Any]) -> bool:
@@ -289,7 +289,7 @@ class FileLines:
         self._lines: dict[str, list[str]] = {}
         self._folder = Folder({})
         with suppress(InvalidRecord):
-            self._folder = Folder.of(content, "")
+            self._folder = Folder.from_upload(content, "")
 
     def of(self, file: str) -> list[str]:
         path = file if self._folder.main is None else self._folder.main
@@ -348,7 +348,7 @@ class Understood:
         return tuple(each for each in self.notes if each.kind == "guessed")
 
 
-def understood(found: Imported, record: DesignRecord) -> list[Understood]:
+def understood(found: ImportResult, record: DesignRecord) -> list[Understood]:
     """Return the sections that the file contributes to, each with its content."""
     notes: dict[str, list[Note]] = defaultdict(list)
     for note in found.understood:
@@ -417,7 +417,7 @@ class Line:
     notes: tuple[Note, ...]
 
 
-def with_notes(found: Imported, file: str, lines: list[str], first: int, last: int) -> list[Line]:
+def with_notes(found: ImportResult, file: str, lines: list[str], first: int, last: int) -> list[Line]:
     """The lines from `first` to `last`, each with its notes."""
     notes: dict[int | None, list[Note]] = defaultdict(list)
     for each in (*found.understood, *found.left_out):

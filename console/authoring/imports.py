@@ -72,7 +72,7 @@ def received(request: PageRequest) -> Brought:
 
 def _readable(content: bytes) -> str:
     try:
-        return importers.text_in(content)
+        return importers.decode_text(content)
     except InvalidRecord:
         return ""
 
@@ -250,7 +250,7 @@ def _shown(shown: Preview, draft: Revision | None) -> dict[str, Any]:
     known = entries.names_in(shown.imported)
     found = revisions.found_in(draft, shown.record) if draft else check(shown.record, known)
     return {
-        "label": importers.label(shown.found.format),
+        "label": importers.get_label(shown.found.format),
         "understood": import_preview.understood(shown.found, shown.imported),
         "left": [each for each in left if each.kind == "left"],
         "passed": [each for each in left if each.kind == "passed"],

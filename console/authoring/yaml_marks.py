@@ -88,7 +88,7 @@ def _weight(mark: Mark) -> int:
 
 def _problems(problems: Iterable[Problem], source: Source | None, *, last: int) -> Iterable[Mark]:
     for each in problems:
-        line = each.line or (source and source.line_at(each.location)) or 1
+        line = each.line or (source and source.get_line(each.location)) or 1
         message = each.message.removeprefix(f"line {line}, ")
         # A path may contain a typed name with lone surrogates, which cannot be encoded.
         path = each.path.encode("utf-8", "replace").decode()
@@ -98,7 +98,7 @@ def _problems(problems: Iterable[Problem], source: Source | None, *, last: int) 
 
 def _findings(findings: Iterable[Finding], record: DesignRecord, source: Source) -> Iterable[Mark]:
     for each in findings:
-        line = source.line_at(_location(record, each)) or 1
+        line = source.get_line(_location(record, each)) or 1
         yield Mark(str(each.severity), line, each.path, each.message, each.fix, each.code)
 
 

@@ -6,9 +6,9 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from typing import Any
 
-from registry.importers.parsed_values import Reader
-from registry.importers.synonyms import columns_of
-from registry.importers.template import TABLES, apart, place_of_list
+from registry.importers.parsed_values import FieldParser
+from registry.importers.synonyms import to_template_columns
+from registry.importers.template import TABLES, find_table_for_list, split_row
 from registry.quantities import UnclearQuantity
 
 from .specs import Spec, specs, written
@@ -47,21 +47,21 @@ class Head:
 
     def rows(self, cells: Sequence[str]) -> list[tuple[str, ...]]:
         """Split a row into several if one of its cells contains several items."""
-        return apart(self.place, self.words, cells) if self.place else [tuple(cells)]
+        return split_row(self.place, self.words, cells) if self.place else [tuple(cells)]
 
 
 def head_of(spec: Spec, cells: Sequence[str]) -> Head | None:
     """Return the columns named in a first row, or None if it is not a header row."""
-    place = place_of_list(spec.name) or ""
-    words = tuple(columns_of(place, cells))
+    place = find_table_for_list(spec.name) or ""
+    words = tuple(to_template_columns(place, cells))
     known = {each.name: each for each in specs(spec.inner)}
     named = {plain(word): each for each in reversed(known.values()) for word in (each.name, each.label)}
     readers = TABLES[place][1] if place else {}
-    by_field = {each.field: each for each in readers.values() if isinstance(each, Reader)}
+    by_field = {each.field: each for each in readers.values() if isinstance(each, FieldParser)}
     columns = []
     for cell, word in zip(cells, words, strict=True):
         own, reads = named.get(plain(cell)), readers.get(word)
-        if own is None and isinstance(reads, Reader):
+        if own is None and isinstance(reads, FieldParser):
             own = known[reads.field]
         columns.append(Column(cell, own, reads or by_field.get(own.name if own else "")))
     hits = sum(each.is_known for each in columns)

@@ -1,13 +1,13 @@
 """Imports files of other tools as partial design records, and reports what was imported and what was not. No I/O."""
 
-from .base import Description, Group, Imported, Importer, ImportOptions, Kind, Note, Role, Sides
-from .cloudevents import owner
-from .files import MAX_FILE_SIZE, text_in
+from .base import Description, Group, Importer, ImportOptions, ImportResult, Kind, Note, Role, Sides
+from .cloudevents import guess_domain
+from .files import MAX_FILE_SIZE, decode_text
 from .folders import Folder
 from .many_files import read_folder
-from .merging import Merged, merge
-from .one_file import IMPORTERS, label, read
-from .system_guesses import guessed_sides, with_sides
+from .merging import MergeResult, merge
+from .one_file import IMPORTERS, get_label, read
+from .system_guesses import apply_sides, guess_sides
 
 __all__ = [
     "IMPORTERS",
@@ -16,19 +16,19 @@ __all__ = [
     "Folder",
     "Group",
     "ImportOptions",
-    "Imported",
+    "ImportResult",
     "Importer",
     "Kind",
-    "Merged",
+    "MergeResult",
     "Note",
     "Role",
     "Sides",
-    "guessed_sides",
-    "label",
+    "apply_sides",
+    "decode_text",
+    "get_label",
+    "guess_domain",
+    "guess_sides",
     "merge",
-    "owner",
     "read",
     "read_folder",
-    "text_in",
-    "with_sides",
 ]

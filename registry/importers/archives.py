@@ -9,14 +9,14 @@ from collections.abc import Iterable
 
 from .files import MAX_FILE_SIZE, refuse
 
-__all__ = ["MAX_FILES", "clean_path", "is_clutter", "is_zip", "packed", "unpacked"]
+__all__ = ["MAX_FILES", "clean_path", "is_clutter", "is_zip", "pack", "unpack"]
 
 MAX_FILES = 5_000
 MAX_PATH_LENGTH = 300
 MAX_ARCHIVE_SIZE = MAX_FILE_SIZE + MAX_FILES * 1_000
-"""Leaves room for the headers that `packed` adds."""
+"""Leaves room for the headers that `pack` adds."""
 CLUTTER = frozenset({"__MACOSX", ".DS_Store", "Thumbs.db", "desktop.ini", ".git", "node_modules"})
-_DAMAGE = (zipfile.BadZipFile, zlib.error, EOFError, OSError, ValueError, RuntimeError, OverflowError)
+_ARCHIVE_ERRORS = (zipfile.BadZipFile, zlib.error, EOFError, OSError, ValueError, RuntimeError, OverflowError)
 
 
 def is_zip(content: bytes) -> bool:
@@ -34,43 +34,43 @@ def clean_path(path: str) -> str:
     return posixpath.normpath("/" + printable[-MAX_PATH_LENGTH:].lstrip("/")).lstrip("/")
 
 
-def packed(files: Iterable[tuple[str, bytes]]) -> bytes:
+def pack(files: Iterable[tuple[str, bytes]]) -> bytes:
     """Return an archive. The same files always give the same bytes."""
     buffer = io.BytesIO()
     with zipfile.ZipFile(buffer, "w") as archive:
-        for name, content in sorted(_by_path(files).items()):
+        for name, content in sorted(_index_by_path(files).items()):
             member = zipfile.ZipInfo(name)
             member.external_attr = 0o644 << 16
             archive.writestr(member, content)
     return buffer.getvalue()
 
 
-def unpacked(content: bytes) -> dict[str, bytes]:
+def unpack(content: bytes) -> dict[str, bytes]:
     """Return the files of an archive by path. Raises InvalidRecord."""
     if len(content) > MAX_ARCHIVE_SIZE:
         refuse(f"is {len(content):,} bytes long; the limit is {MAX_FILE_SIZE:,}", "Leave out what is not needed.")
     try:
         archive = zipfile.ZipFile(io.BytesIO(content))
-    except _DAMAGE:
+    except _ARCHIVE_ERRORS:
         refuse("is a zip archive that is damaged or incomplete", "Create or download it again.")
     with archive:
-        members = [each for each in archive.infolist() if _is_wanted(each.filename)]
+        members = [member for member in archive.infolist() if _is_content_file(member.filename)]
         _check_size(members)
-        return _by_path((_name(each), _content(archive, each)) for each in members)
+        return _index_by_path((_decode_name(member), _read_member(archive, member)) for member in members)
 
 
-def _is_wanted(name: str) -> bool:
+def _is_content_file(name: str) -> bool:
     return not name.endswith(("/", "\\")) and not is_clutter(name.replace("\\", "/"))
 
 
 def _check_size(members: list[zipfile.ZipInfo]) -> None:
     if len(members) > MAX_FILES:
         refuse(f"contains {len(members):,} files; the limit is {MAX_FILES:,}", "Leave out what is not needed.")
-    if (size := sum(each.file_size for each in members)) > MAX_FILE_SIZE:
+    if (size := sum(member.file_size for member in members)) > MAX_FILE_SIZE:
         refuse(f"has {size:,} bytes when unpacked; the limit is {MAX_FILE_SIZE:,}", "Leave out what is not needed.")
 
 
-def _name(member: zipfile.ZipInfo) -> str:
+def _decode_name(member: zipfile.ZipInfo) -> str:
     """macOS writes names in UTF-8 without saying so."""
     try:
         return member.filename.encode("cp437").decode()
@@ -78,7 +78,7 @@ def _name(member: zipfile.ZipInfo) -> str:
         return member.filename
 
 
-def _content(archive: zipfile.ZipFile, member: zipfile.ZipInfo) -> bytes:
+def _read_member(archive: zipfile.ZipFile, member: zipfile.ZipInfo) -> bytes:
     name = clean_path(member.filename)
     if member.flag_bits & 1:
         refuse("is protected by a password", "Create the archive without one.", name)
@@ -88,14 +88,14 @@ def _content(archive: zipfile.ZipFile, member: zipfile.ZipInfo) -> bytes:
     try:
         with archive.open(member) as file:
             return file.read(member.file_size + 1)
-    except _DAMAGE:
+    except _ARCHIVE_ERRORS:
         refuse("is damaged", "Create or download the archive again.", name)
 
 
-def _by_path(files: Iterable[tuple[str, bytes]]) -> dict[str, bytes]:
-    found: dict[str, bytes] = {}
+def _index_by_path(files: Iterable[tuple[str, bytes]]) -> dict[str, bytes]:
+    by_path: dict[str, bytes] = {}
     for name, content in files:
         path = clean_path(name) or "file"
-        if found.setdefault(path, content) != content:
+        if by_path.setdefault(path, content) != content:
             refuse("is the name of two different files", "Import their folder, or rename one.", path)
-    return found
+    return by_path

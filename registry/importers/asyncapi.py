@@ -10,21 +10,21 @@ from typing import Any
 from ..record.base import MAX_LIST_LENGTH
 from ..record.contracts import ExchangeType
 from ..record.findings import InvalidRecord, Problem
-from .base import Group, Imported, Importer, ImportOptions, Path, Role, by_names
-from .bindings import channel_facts, group_of
-from .environments import environment_of
+from .base import Group, Importer, ImportOptions, ImportResult, Path, Role, accept_nothing
+from .bindings import get_consumer_group, read_channel_facts
+from .environments import guess_environment
 from .files import MAX_FILE_SIZE
-from .fitting import line, one_of, prose, slug, system_name, text_of, unique, url
-from .linking import linked_source
+from .fitting import as_text, make_unique, to_choice, to_line, to_prose, to_slug, to_system_name, to_url
+from .linking import read_linked_source
 from .messages import Messages, Use
-from .reference.asyncapi import entries
+from .reference.asyncapi import iter_entries
 from .reference.interfaces import Interface
 from .schemas import Schemas
 from .source import Source
 
 __all__ = ["ASYNCAPI"]
 
-SOCKETS = ("ws", "wss", "http", "https")
+SOCKET_PROTOCOLS = ("ws", "wss", "http", "https")
 OPERATION_INTERFACE = ("bindings", "security", "traits", "reply")
 AUTHENTICATIONS = {
     "userPassword": "basic",
@@ -50,71 +50,75 @@ class Channel:
     uses: list[Use] = field(default_factory=list)
 
 
-def read(text: str, asked: ImportOptions) -> Imported:
+def read(text: str, options: ImportOptions) -> ImportResult:
     """Read an AsyncAPI 2 or 3 document. Raises InvalidRecord for anything else."""
-    source = linked_source(text, asked.file)
-    version = text_of(_dict(source.value).get("asyncapi"))
+    source = read_linked_source(text, options.file)
+    version = as_text(_as_dict(source.value).get("asyncapi"))
     if version[:2] not in ("2.", "3."):
-        at = source.line_at(("asyncapi",)) or 1
-        message = f"line {at}, column 1: names no AsyncAPI version 2 or 3"
+        line_number = source.get_line(("asyncapi",)) or 1
+        message = f"line {line_number}, column 1: names no AsyncAPI version 2 or 3"
         raise InvalidRecord([Problem("", message, "Write asyncapi: 3.0.0; convert version 1 first.")])
-    return _Reading(source, asked, second=version[0] == "2").imported()
+    return _AsyncApiReader(source, options, is_v2=version[0] == "2").read()
 
 
-class _Reading:
-    def __init__(self, source: Source, asked: ImportOptions, *, second: bool) -> None:
+class _AsyncApiReader:
+    def __init__(self, source: Source, options: ImportOptions, *, is_v2: bool) -> None:
         self.value: dict[str, Any] = source.value
-        self.asked = asked
-        self.second = second
-        self.ledger = source.ledger()
+        self.asked = options
+        self.is_v2 = is_v2
+        self.report = source.create_report()
         self.source = source
-        self.schemas = Schemas(source, self.ledger)
-        self.info = _dict(self.value.get("info"))
-        self.app = asked.sides.own or system_name(self.info.get("title")) or "application"
+        self.schemas = Schemas(source, self.report)
+        self.info = _as_dict(self.value.get("info"))
+        self.app = options.sides.own or to_system_name(self.info.get("title")) or "application"
         self.topics: dict[str, dict[str, Any]] = {}
         self.frames: dict[str, dict[str, Any]] = {}
         self.amqp: list[dict[str, Any]] = []
-        self.messages = Messages(self.value, self.app, asked, self.schemas, self.ledger)
+        self.messages = Messages(self.value, self.app, options, self.schemas, self.report)
 
-    def imported(self) -> Imported:
-        channels = self.channels()
-        wanted = self.wanted(channels)
+    def read(self) -> ImportResult:
+        channels = self.read_channels()
+        selected = self.wanted(channels)
         for channel in channels:
-            if channel.path not in wanted:
-                self.ledger.passed(channel.path, "Not selected.")
+            if channel.path not in selected:
+                self.report.note_skipped(channel.path, "Not selected.")
             elif len(self.topics) == MAX_LIST_LENGTH:
-                self.ledger.left(
+                self.report.left(
                     channel.path,
                     f"{channel.address[:200]}: not imported, a record has at most {MAX_LIST_LENGTH} topics.",
                 )
             elif self.is_socket(channel):
-                self.socket(channel)
+                self.add_socket_frames(channel)
             else:
                 self.topic(channel)
-        contracts = [*self.socket_contract(), *self.amqp]
+        contracts = [*self.read_socket_contract(), *self.amqp]
         document = {
             "overview": self.overview(),
             "parties": list(self.parties()),
             "contracts": contracts,
-            "events": self.messages.finish([_host(each) for each in self.servers().values()]),
+            "events": self.messages.finish([_get_host(server) for server in self.get_servers().values()]),
             "topics": list(self.topics.values()),
         }
         self.leave_rest()
-        groups = [Group(each.address, max(1, sum(len(use.messages) for use in each.uses))) for each in channels]
-        title = line(self.info.get("title"), 100) or ""
-        return self.ledger.imported(
+        groups = [
+            Group(channel.address, max(1, sum(len(use.messages) for use in channel.uses))) for channel in channels
+        ]
+        title = to_line(self.info.get("title"), 100) or ""
+        return self.report.finish(
             "asyncapi",
             document,
             title=title,
             groups=groups if len(groups) > 1 else (),
-            reference=lambda: entries(self.source, [(each.address, each.value, each.uses) for each in channels]),
-            interface=lambda: self.build_interface([channel for channel in channels if channel.path in wanted]),
+            reference=lambda: iter_entries(
+                self.source, [(channel.address, channel.value, channel.uses) for channel in channels]
+            ),
+            interface=lambda: self.build_interface([channel for channel in channels if channel.path in selected]),
         )
 
     def build_interface(self, channels: list[Channel]) -> Interface:
         """Return what the users of these channels rely on."""
         parts: dict[str, Any] = {
-            "API": {"servers": self.servers(), "defaultContentType": self.value.get("defaultContentType")}
+            "API": {"servers": self.get_servers(), "defaultContentType": self.value.get("defaultContentType")}
         }
         for channel in channels:
             part = parts.setdefault(channel.address, {})
@@ -123,234 +127,256 @@ class _Reading:
                 direction = part.setdefault("send" if use.sends else "receive", {"messages": {}})
                 direction |= {key: use.operation[key] for key in OPERATION_INTERFACE if key in use.operation}
                 for message, path in use.messages:
-                    direction["messages"][str(self.source.followed(message, path)[1][-1])] = message
+                    direction["messages"][str(self.source.follow_with_path(message, path)[1][-1])] = message
         recorded = frozenset(channel.address for channel in channels[:MAX_LIST_LENGTH])
         extensible = frozenset({"messages", "servers"})
-        named = extensible | {"parameters", "variables"}
-        return Interface(parts, self.source.follow, recorded, self.schemas.recorded, named, extensible)
+        name_keywords = extensible | {"parameters", "variables"}
+        return Interface(parts, self.source.follow, recorded, self.schemas.recorded, name_keywords, extensible)
 
     def wanted(self, channels: list[Channel]) -> set[Path]:
         """Return the paths of the requested channels, selected by their addresses or, if none matches, by prefixes of
         them.
         """
         only = self.asked.only
-        exact = {each.address for each in channels if each.address in only}
-        begun = tuple(each for each in only if each not in exact)
-        return {each.path for each in channels if not only or each.address in exact or each.address.startswith(begun)}
+        exact = {channel.address for channel in channels if channel.address in only}
+        prefixes = tuple(selector for selector in only if selector not in exact)
+        return {
+            channel.path
+            for channel in channels
+            if not only or channel.address in exact or channel.address.startswith(prefixes)
+        }
 
     # Overview, parties, and everything outside the channels
 
     def overview(self) -> dict[str, Any]:
         kind = "asynchronous" if self.topics else "bidirectional"
-        self.ledger.took(("asyncapi",), "overview.type", f"AsyncAPI describes messages: {kind}.")
-        purpose = prose(self.info.get("description"))
+        self.report.note_taken(("asyncapi",), "overview.type", f"AsyncAPI describes messages: {kind}.")
+        purpose = to_prose(self.info.get("description"))
         if purpose:
-            self.ledger.guessed(
+            self.report.note_guessed(
                 ("info", "description"), "overview.purpose", "Taken from the file's description. Check the wording."
             )
         return {"type": kind, "purpose": purpose}
 
     def parties(self) -> Iterator[dict[str, Any]]:
-        sends = any(each.get("published_by") for each in self.messages.events.values())
-        sends = sends or any(each["sent_by"] == "provider" for each in self.frames.values())
-        contact = _dict(self.info.get("contact"))
-        reach = line(contact.get("email")) or line(contact.get("url")) or line(contact.get("name"))
+        sends = any(event.get("published_by") for event in self.messages.events.values())
+        sends = sends or any(frame["sent_by"] == "provider" for frame in self.frames.values())
+        contact = _as_dict(self.info.get("contact"))
+        contact_text = to_line(contact.get("email")) or to_line(contact.get("url")) or to_line(contact.get("name"))
         guess: Role = "provider" if sends else "consumer"
         role = self.asked.sides.described or guess
-        why = "This system sends, so it is the provider." if sends else "This system only reads, so it is the consumer."
-        said = why if role == guess else "From your answer."
-        self.ledger.guessed(("info", "title"), f"parties[{self.app}]", f"{self.app}: {said}")
-        yield {"role": role, "system": self.app, "contact": reach}
+        reason = (
+            "This system sends, so it is the provider." if sends else "This system only reads, so it is the consumer."
+        )
+        note = reason if role == guess else "From your answer."
+        self.report.note_guessed(("info", "title"), f"parties[{self.app}]", f"{self.app}: {note}")
+        yield {"role": role, "system": self.app, "contact": contact_text}
 
     def leave_rest(self) -> None:
         for name in ("version", "license", "termsOfService"):
             if name in self.info:
-                self.ledger.passed(("info", name), f"The {name} of an API is not part of a design record.")
-        for name, server in self.servers().items():
-            if text_of(server.get("protocol")) not in SOCKETS:
-                self.ledger.passed(
-                    ("servers", name), f"A topic only states the broker's name, not its address {_host(server)[:100]}."
+                self.report.note_skipped(("info", name), f"The {name} of an API is not part of a design record.")
+        for name, server in self.get_servers().items():
+            if as_text(server.get("protocol")) not in SOCKET_PROTOCOLS:
+                self.report.note_skipped(
+                    ("servers", name),
+                    f"A topic only states the broker's name, not its address {_get_host(server)[:100]}.",
                 )
                 if server.get("security") and not self.amqp:
-                    at: Path = ("servers", name, "security")
-                    self.ledger.passed(
-                        at, "Broker credentials are not part of a design record: a topic only names its broker."
+                    path: Path = ("servers", name, "security")
+                    self.report.note_skipped(
+                        path, "Broker credentials are not part of a design record: a topic only names its broker."
                     )
 
     # Channels, in the same form for both versions
 
-    def channels(self) -> list[Channel]:
-        found = {}
-        for key, raw in _dict(self.schemas.follow(self.value.get("channels"), ("channels",))[0]).items():
+    def read_channels(self) -> list[Channel]:
+        channels = {}
+        for key, raw in _as_dict(self.schemas.follow(self.value.get("channels"), ("channels",))[0]).items():
             value, path = self.schemas.follow(raw, ("channels", key))
-            value = _dict(value)
-            address = line(value.get("address")) if not self.second else line(key)
-            if not self.second and address is None:
-                self.ledger.left(path, f"{key[:100]} has no address: its name is used instead.", f"topics[{line(key)}]")
-            found[key] = Channel(address or line(key) or "channel", value, path)
-        if self.second:
-            for channel in found.values():
-                self._uses_of_second(channel)
+            value = _as_dict(value)
+            address = to_line(value.get("address")) if not self.is_v2 else to_line(key)
+            if not self.is_v2 and address is None:
+                self.report.left(
+                    path, f"{key[:100]} has no address: its name is used instead.", f"topics[{to_line(key)}]"
+                )
+            channels[key] = Channel(address or to_line(key) or "channel", value, path)
+        if self.is_v2:
+            for channel in channels.values():
+                self._add_v2_uses(channel)
         else:
-            by_path = {channel.path: channel for channel in found.values()}
-            for name, raw in _dict(self.value.get("operations")).items():
-                self._use_of_third(by_path, raw, ("operations", name))
-        return list(found.values())
+            by_path = {channel.path: channel for channel in channels.values()}
+            for name, raw in _as_dict(self.value.get("operations")).items():
+                self._add_v3_use(by_path, raw, ("operations", name))
+        return list(channels.values())
 
-    def _uses_of_second(self, channel: Channel) -> None:
+    def _add_v2_uses(self, channel: Channel) -> None:
         # In version 2, "publish" is what other applications do, so the described application receives the messages.
         for verb, sends in (("publish", False), ("subscribe", True)):
             operation, path = self.schemas.follow(channel.value.get(verb), (*channel.path, verb))
             if isinstance(operation, dict):
-                message, at = self.schemas.follow(operation.get("message"), (*path, "message"))
-                choices = _dict(message).get("oneOf")
+                message, message_path = self.schemas.follow(operation.get("message"), (*path, "message"))
+                choices = _as_dict(message).get("oneOf")
                 messages = (
-                    [(each, (*at, "oneOf", i)) for i, each in enumerate(choices)] if isinstance(choices, list) else []
+                    [(choice, (*message_path, "oneOf", i)) for i, choice in enumerate(choices)]
+                    if isinstance(choices, list)
+                    else []
                 )
                 if not messages and isinstance(message, dict):
-                    messages = [(message, at)]
+                    messages = [(message, message_path)]
                 channel.uses.append(Use(sends, operation, path, messages))
 
-    def _use_of_third(self, channels: dict[Path, Channel], raw: Any, path: Path) -> None:
+    def _add_v3_use(self, channels: dict[Path, Channel], raw: Any, path: Path) -> None:
         operation, path = self.schemas.follow(raw, path)
-        operation = _dict(operation)
+        operation = _as_dict(operation)
         sends = operation.get("action") == "send"
-        self._use_channel(channels, operation, operation, path, sends)
+        self._add_use(channels, operation, operation, path, sends)
         reply = operation.get("reply")
         if reply is not None:
-            value, at = self.schemas.follow(reply, (*path, "reply"))
-            self._use_channel(channels, _dict(value), operation, at, not sends)
-            if location := text_of(_dict(_dict(value).get("address")).get("location")):
-                self.ledger.left(
-                    (*at, "address"), f"The reply address is set at run time, in {location[:100]}: add it to the notes."
+            value, reply_path = self.schemas.follow(reply, (*path, "reply"))
+            self._add_use(channels, _as_dict(value), operation, reply_path, not sends)
+            if location := as_text(_as_dict(_as_dict(value).get("address")).get("location")):
+                self.report.left(
+                    (*reply_path, "address"),
+                    f"The reply address is set at run time, in {location[:100]}: add it to the notes.",
                 )
 
-    def _use_channel(
-        self, channels: dict[Path, Channel], naming: dict[str, Any], operation: dict[str, Any], path: Path, sends: bool
+    def _add_use(
+        self, channels: dict[Path, Channel], holder: dict[str, Any], operation: dict[str, Any], path: Path, sends: bool
     ) -> None:
-        _, at = self.schemas.follow(naming.get("channel"), (*path, "channel"))
-        channel = channels.get(at)
+        _, channel_path = self.schemas.follow(holder.get("channel"), (*path, "channel"))
+        channel = channels.get(channel_path)
         if channel is None:
-            self.ledger.left(path, "Refers to a channel that is not in this file.")
+            self.report.left(path, "Refers to a channel that is not in this file.")
             return
-        named = naming.get("messages")
-        if isinstance(named, list):
-            messages = [(each, (*path, "messages", index)) for index, each in enumerate(named)]
+        message_refs = holder.get("messages")
+        if isinstance(message_refs, list):
+            messages = [(message, (*path, "messages", index)) for index, message in enumerate(message_refs)]
         else:
-            messages = [(each, (*at, "messages", name)) for name, each in _dict(channel.value.get("messages")).items()]
+            messages = [
+                (message, (*channel_path, "messages", name))
+                for name, message in _as_dict(channel.value.get("messages")).items()
+            ]
         channel.uses.append(Use(sends, operation, path, messages))
 
-    def servers(self) -> dict[str, dict[str, Any]]:
-        servers = _dict(self.value.get("servers"))
-        return {name: _dict(self.schemas.follow(raw, ("servers", name))[0]) for name, raw in servers.items()}
+    def get_servers(self) -> dict[str, dict[str, Any]]:
+        servers = _as_dict(self.value.get("servers"))
+        return {name: _as_dict(self.schemas.follow(raw, ("servers", name))[0]) for name, raw in servers.items()}
 
-    def servers_of(self, channel: Channel) -> dict[str, dict[str, Any]]:
-        found = self.servers()
-        named = channel.value.get("servers")
-        if not isinstance(named, list) or not named:
-            return found
-        own = {text_of(each) or text_of(_dict(each).get("$ref")).split("/")[-1] for each in named}
-        return {name: server for name, server in found.items() if name in own}
+    def get_channel_servers(self, channel: Channel) -> dict[str, dict[str, Any]]:
+        servers = self.get_servers()
+        server_refs = channel.value.get("servers")
+        if not isinstance(server_refs, list) or not server_refs:
+            return servers
+        names = {as_text(ref) or as_text(_as_dict(ref).get("$ref")).split("/")[-1] for ref in server_refs}
+        return {name: server for name, server in servers.items() if name in names}
 
     def is_socket(self, channel: Channel) -> bool:
-        bindings = _dict(channel.value.get("bindings"))
-        protocols = {text_of(each.get("protocol")) for each in self.servers_of(channel).values()}
-        return "ws" in bindings or bool(protocols and protocols <= set(SOCKETS))
+        bindings = _as_dict(channel.value.get("bindings"))
+        protocols = {as_text(server.get("protocol")) for server in self.get_channel_servers(channel).values()}
+        return "ws" in bindings or bool(protocols and protocols <= set(SOCKET_PROTOCOLS))
 
     # Topics and events
 
     def topic(self, channel: Channel) -> None:
-        bindings = _dict(self.schemas.follow(channel.value.get("bindings"), (*channel.path, "bindings"))[0])
-        facts = list(channel_facts(bindings, channel.value))
-        name = next((each.value for each in facts if each.field == "name" and each.value), channel.address)
+        bindings = _as_dict(self.schemas.follow(channel.value.get("bindings"), (*channel.path, "bindings"))[0])
+        facts = list(read_channel_facts(bindings, channel.value))
+        name = next((fact.value for fact in facts if fact.field == "name" and fact.value), channel.address)
         topic = self.topics.setdefault(name, {"name": name, "kind": "topic", "consumer_groups": []})
-        self.ledger.took(channel.path, f"topics[{name}]", f"Channel {channel.address[:200]}")
+        self.report.note_taken(channel.path, f"topics[{name}]", f"Channel {channel.address[:200]}")
         for fact in facts:
             if fact.field and fact.value is not None:
                 topic[fact.field] = fact.value
                 if fact.field not in ("name", "kind"):
-                    said = f"{fact.field.replace('_', ' ').capitalize()}: {fact.value}"
-                    self.ledger.took((*channel.path, *fact.place), f"topics[{name}].{fact.field}", said)
+                    note = f"{fact.field.replace('_', ' ').capitalize()}: {fact.value}"
+                    self.report.note_taken((*channel.path, *fact.place), f"topics[{name}].{fact.field}", note)
             elif not fact.field:
-                self.ledger.passed((*channel.path, *fact.place), fact.value)
+                self.report.note_skipped((*channel.path, *fact.place), fact.value)
         if "broker" not in topic:
-            topic["broker"] = self._broker(channel, name)
-        for parameter in _dict(channel.value.get("parameters")):
+            topic["broker"] = self._guess_broker(channel, name)
+        for parameter in _as_dict(channel.value.get("parameters")):
             text = f"{{{parameter[:60]}}} stays in the topic's name."
-            self.ledger.passed((*channel.path, "parameters", parameter), text)
+            self.report.note_skipped((*channel.path, "parameters", parameter), text)
         for use in channel.uses:
-            self._use(topic, use)
+            self._apply_use(topic, use)
         if not channel.uses:
-            self.ledger.left(channel.path, "No operation states who writes and who reads here.", f"topics[{name}]")
+            self.report.left(channel.path, "No operation states who writes and who reads here.", f"topics[{name}]")
         if "amqp" in bindings and isinstance(bindings["amqp"], dict):
-            self._amqp_contract(channel, bindings["amqp"], name)
+            self._add_amqp_contract(channel, bindings["amqp"], name)
 
-    def _broker(self, channel: Channel, topic: str) -> str | None:
+    def _guess_broker(self, channel: Channel, topic: str) -> str | None:
         """Return the only server, or the host that several servers share."""
-        servers, target = self.servers_of(channel), f"topics[{topic}].broker"
+        servers, target = self.get_channel_servers(channel), f"topics[{topic}].broker"
         if len(servers) == 1:
-            return line(next(iter(servers)))
+            return to_line(next(iter(servers)))
         path: Path = (*channel.path, "servers") if "servers" in channel.value else ("servers",)
-        hosts = {_host(each).partition(":")[0] for each in servers.values()}
-        if len(hosts) == 1 and (found := line(hosts.pop())) and "{" not in found:
-            self.ledger.guessed(
-                path, target, f"{len(servers)} servers share the host {found}: check the broker's name."
+        hosts = {_get_host(server).partition(":")[0] for server in servers.values()}
+        if len(hosts) == 1 and (host := to_line(hosts.pop())) and "{" not in host:
+            self.report.note_guessed(
+                path, target, f"{len(servers)} servers share the host {host}: check the broker's name."
             )
-            return found
+            return host
         if servers:
-            self.ledger.left(path, f"On {len(servers)} servers: enter the broker's name yourself.", target)
+            self.report.left(path, f"On {len(servers)} servers: enter the broker's name yourself.", target)
         return None
 
-    def _use(self, topic: dict[str, Any], use: Use) -> None:
+    def _apply_use(self, topic: dict[str, Any], use: Use) -> None:
         if use.sends:
             topic["producer"] = self.app
-        traits = _items(use.operation.get("traits"))
-        bound = [use.operation, *(_dict(self.schemas.follow(each, (*use.path, "traits"))[0]) for each in traits)]
-        group = next((found for each in bound if (found := group_of(_dict(each.get("bindings"))))), None)
+        traits = _as_list(use.operation.get("traits"))
+        holders = [use.operation, *(_as_dict(self.schemas.follow(trait, (*use.path, "traits"))[0]) for trait in traits)]
+        group = next(
+            (group_name for holder in holders if (group_name := get_consumer_group(_as_dict(holder.get("bindings"))))),
+            None,
+        )
         if not use.sends and (group or self.app) not in topic["consumer_groups"]:
             topic["consumer_groups"].append(group or self.app)
             target = f"topics[{topic['name']}].consumer_groups"
             if group is None:
-                self.ledger.guessed(use.path, target, f"The group that reads is called {self.app}, as the system.")
+                self.report.note_guessed(use.path, target, f"The group that reads is called {self.app}, as the system.")
             else:
-                self.ledger.took(use.path, target, f"Consumer group {group}")
+                self.report.note_taken(use.path, target, f"Consumer group {group}")
         for raw, path in use.messages:
-            message, at = self.messages.message(raw, path)
+            message, message_path = self.messages.message(raw, path)
             if message is not None:
-                self.messages.add(message, at, use, topic)
+                self.messages.add(message, message_path, use, topic)
 
     # Contracts
 
-    def _amqp_contract(self, channel: Channel, amqp: dict[str, Any], queue: str) -> None:
-        binding = _dict(amqp.get("exchange"))
-        exchange, kind = line(binding.get("name")), one_of(ExchangeType, binding.get("type"))
-        taken = {each["name"] for each in self.amqp}
-        name = unique(slug(channel.address) or slug(queue) or "queue", taken)
+    def _add_amqp_contract(self, channel: Channel, amqp: dict[str, Any], queue: str) -> None:
+        binding = _as_dict(amqp.get("exchange"))
+        exchange, kind = to_line(binding.get("name")), to_choice(ExchangeType, binding.get("type"))
+        used_names = {existing["name"] for existing in self.amqp}
+        name = make_unique(to_slug(channel.address) or to_slug(queue) or "queue", used_names)
         sends = any(use.sends for use in channel.uses)
         side = "provider" if sends else "consumer"
         key = channel.address if amqp.get("is") != "queue" else None
         definition = {"exchange": exchange, "exchange_type": kind, "routing_key": key}
         target = f"contracts[{name}]"
-        self.ledger.took((*channel.path, "bindings", "amqp"), target, f"AMQP by {exchange or 'the default exchange'}")
+        self.report.note_taken(
+            (*channel.path, "bindings", "amqp"), target, f"AMQP by {exchange or 'the default exchange'}"
+        )
         contract = {"name": name, "protocol": "amqp", side: self.app, "definition": definition}
-        self.amqp.append({**contract, "authentication": self.authentication(self.servers_of(channel))})
+        self.amqp.append({**contract, "authentication": self.authentication(self.get_channel_servers(channel))})
 
-    def socket(self, channel: Channel) -> None:
+    def add_socket_frames(self, channel: Channel) -> None:
         target = f"contracts[{self.app}]"
-        self.ledger.took(channel.path, target, f"{channel.address[:200]}: messages are frames of a WebSocket contract.")
+        self.report.note_taken(
+            channel.path, target, f"{channel.address[:200]}: messages are frames of a WebSocket contract."
+        )
         for use in channel.uses:
             for raw, path in use.messages:
-                message, at = self.messages.message(raw, path)
+                message, message_path = self.messages.message(raw, path)
                 if message is not None:
-                    self._frame(message, at, use)
+                    self._add_frame(message, message_path, use)
 
-    def _frame(self, message: dict[str, Any], path: Path, use: Use) -> None:
-        last = next((text_of(step) for step in reversed(path) if isinstance(step, str) and step != "message"), "")
-        named = slug(message.get("name")) or slug(message.get("messageId")) or slug(last) or "frame"
-        name = unique(named, set(self.frames))
-        payload, at, readable = self.messages.payload(message, path)
-        schema = self.schemas.code(payload, at) if payload is not None and readable else None
-        example = next((_dict(each).get("payload") for each in _items(message.get("examples"))), None)
+    def _add_frame(self, message: dict[str, Any], path: Path, use: Use) -> None:
+        last = next((as_text(step) for step in reversed(path) if isinstance(step, str) and step != "message"), "")
+        base_name = to_slug(message.get("name")) or to_slug(message.get("messageId")) or to_slug(last) or "frame"
+        name = make_unique(base_name, set(self.frames))
+        payload, payload_path, readable = self.messages.payload(message, path)
+        schema = self.schemas.code(payload, payload_path) if payload is not None and readable else None
+        example = next((_as_dict(entry).get("payload") for entry in _as_list(message.get("examples"))), None)
         self.frames[name] = {
             "name": name,
             # A guess: the file describes the side that answers.
@@ -358,14 +384,14 @@ class _Reading:
             "body_schema": schema,
             "example": None if example is None else self.schemas.text(example, (*path, "examples"), "example"),
         }
-        self.ledger.took(path, f"contracts[{self.app}].definition.frames[{name}]", f"Frame {name[:100]}")
+        self.report.note_taken(path, f"contracts[{self.app}].definition.frames[{name}]", f"Frame {name[:100]}")
 
-    def socket_contract(self) -> Iterator[dict[str, Any]]:
+    def read_socket_contract(self) -> Iterator[dict[str, Any]]:
         servers = {
-            name: _dict(self.schemas.follow(raw, ("servers", name))[0])
-            for name, raw in _dict(self.value.get("servers")).items()
+            name: _as_dict(self.schemas.follow(raw, ("servers", name))[0])
+            for name, raw in _as_dict(self.value.get("servers")).items()
         }
-        used = {name: each for name, each in servers.items() if text_of(each.get("protocol")) in SOCKETS}
+        used = {name: server for name, server in servers.items() if as_text(server.get("protocol")) in SOCKET_PROTOCOLS}
         if not self.frames:
             return
         yield {
@@ -373,73 +399,73 @@ class _Reading:
             "protocol": "websocket",
             "provider": self.app,
             "authentication": self.authentication(used),
-            "base_urls": list(self._base_urls(used)),
+            "base_urls": list(self._read_base_urls(used)),
             "definition": {"frames": list(self.frames.values())},
         }
 
-    def _base_urls(self, servers: dict[str, dict[str, Any]]) -> Iterator[dict[str, Any]]:
-        taken: set[str] = set()
+    def _read_base_urls(self, servers: dict[str, dict[str, Any]]) -> Iterator[dict[str, Any]]:
+        used_names: set[str] = set()
         for name, server in servers.items():
-            host = text_of(server.get("host")) + text_of(server.get("pathname"))
-            address = text_of(server.get("url")) or f"https://{host}"
-            found = url(re.sub("^ws", "http", address))
-            if found is None:
-                self.ledger.left(("servers", name), "This server has no complete URL: enter the base URLs yourself.")
+            host = as_text(server.get("host")) + as_text(server.get("pathname"))
+            address = as_text(server.get("url")) or f"https://{host}"
+            base_url = to_url(re.sub("^ws", "http", address))
+            if base_url is None:
+                self.report.left(("servers", name), "This server has no complete URL: enter the base URLs yourself.")
                 continue
-            said = " ".join(text_of(server.get(each)) for each in ("title", "summary", "description"))
-            named, is_named = environment_of(address, said, name)
-            environment = unique(named, taken)
+            description = " ".join(as_text(server.get(field)) for field in ("title", "summary", "description"))
+            base_name, is_named = guess_environment(address, description, name)
+            environment = make_unique(base_name, used_names)
             target = f"contracts[{self.app}].base_urls[{environment}]"
-            why = "by description, name and address" if is_named else "as nothing names another environment"
-            self.ledger.guessed(("servers", name), target, f"{environment} is {line(found)}, {why}.")
-            yield {"environment": environment, "url": found}
+            reason = "by description, name and address" if is_named else "as nothing names another environment"
+            self.report.note_guessed(("servers", name), target, f"{environment} is {to_line(base_url)}, {reason}.")
+            yield {"environment": environment, "url": base_url}
 
     def authentication(self, servers: dict[str, dict[str, Any]]) -> dict[str, Any]:
         for name, server in servers.items():
-            for index, raw in enumerate(_items(server.get("security"))):
-                if self.second:
-                    known = next(iter(_dict(raw)), "")
-                    raw = _dict(_dict(self.value.get("components")).get("securitySchemes")).get(known)
+            for index, raw in enumerate(_as_list(server.get("security"))):
+                if self.is_v2:
+                    scheme_name = next(iter(_as_dict(raw)), "")
+                    raw = _as_dict(_as_dict(self.value.get("components")).get("securitySchemes")).get(scheme_name)
                 scheme, path = self.schemas.follow(raw, ("servers", name, "security", index))
-                if made := _authentication(_dict(scheme)):
-                    self.ledger.took(path, "contracts", f"Authentication: {made['type']}.")
-                    return made
+                if authentication := _convert_security_scheme(_as_dict(scheme)):
+                    self.report.note_taken(path, "contracts", f"Authentication: {authentication['type']}.")
+                    return authentication
         return {}
 
 
-def _authentication(scheme: dict[str, Any]) -> dict[str, Any]:
-    kind = text_of(scheme.get("type"))
+def _convert_security_scheme(scheme: dict[str, Any]) -> dict[str, Any]:
+    kind = as_text(scheme.get("type"))
     if kind == "http":
-        kind = {"basic": "userPassword"}.get(text_of(scheme.get("scheme")).lower(), "openIdConnect")
-    flow = _dict(_dict(scheme.get("flows")).get("clientCredentials"))
+        kind = {"basic": "userPassword"}.get(as_text(scheme.get("scheme")).lower(), "openIdConnect")
+    flow = _as_dict(_as_dict(scheme.get("flows")).get("clientCredentials"))
     if flow:
-        scopes = _dict(flow.get("scopes") or flow.get("availableScopes"))
-        endpoint = url(flow.get("tokenUrl"))
+        scopes = _as_dict(flow.get("scopes") or flow.get("availableScopes"))
+        endpoint = to_url(flow.get("tokenUrl"))
         return {
             "type": "oauth2_client_credentials",
-            "scopes": [line(each) for each in scopes],
+            "scopes": [to_line(scope) for scope in scopes],
             "token_endpoint": endpoint,
         }
     if kind not in AUTHENTICATIONS:
         return {}
-    made = AUTHENTICATIONS[kind]
-    named = line(scheme.get("name")) if made == "api_key" else HEADERS.get(made)
-    return {"type": made, "header": named}
+    auth_type = AUTHENTICATIONS[kind]
+    header = to_line(scheme.get("name")) if auth_type == "api_key" else HEADERS.get(auth_type)
+    return {"type": auth_type, "header": header}
 
 
-def _host(server: dict[str, Any]) -> str:
-    address = text_of(server.get("host")) or text_of(server.get("url"))
-    for name, variable in _dict(server.get("variables")).items():
-        address = address.replace("{" + name + "}", text_of(_dict(variable).get("default")))[:500]
+def _get_host(server: dict[str, Any]) -> str:
+    address = as_text(server.get("host")) or as_text(server.get("url"))
+    for name, variable in _as_dict(server.get("variables")).items():
+        address = address.replace("{" + name + "}", as_text(_as_dict(variable).get("default")))[:500]
     return re.sub("^[a-z+]{1,20}://", "", address)
 
 
-def _dict(value: Any) -> dict[str, Any]:
+def _as_dict(value: Any) -> dict[str, Any]:
     return value if isinstance(value, dict) else {}
 
 
-def _items(value: Any) -> list[Any]:
+def _as_list(value: Any) -> list[Any]:
     return value if isinstance(value, list) else []
 
 
-ASYNCAPI = Importer("asyncapi", "AsyncAPI 2 or 3", by_names, read, (("asyncapi",),), MAX_FILE_SIZE)
+ASYNCAPI = Importer("asyncapi", "AsyncAPI 2 or 3", accept_nothing, read, (("asyncapi",),), MAX_FILE_SIZE)

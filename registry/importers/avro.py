@@ -3,11 +3,11 @@
 from collections.abc import Callable
 from typing import Any
 
-__all__ = ["as_json_schema", "full_name"]
+__all__ = ["get_full_name", "to_json_schema"]
 
 MAX_DEPTH = 30
 MAX_TYPES = 2_000
-_PLAIN: dict[str, dict[str, Any]] = {
+_PRIMITIVES: dict[str, dict[str, Any]] = {
     "null": {"type": "null"},
     "boolean": {"type": "boolean"},
     "int": {"type": "integer", "minimum": -(2**31), "maximum": 2**31 - 1},
@@ -20,30 +20,30 @@ _PLAIN: dict[str, dict[str, Any]] = {
 _LOGICAL = {"uuid": {"type": "string", "format": "uuid"}, "decimal": {"type": "string"}}
 
 
-def as_json_schema(schema: Any, elsewhere: Callable[[str], Any] = lambda name: None) -> dict[str, Any] | None:
+def to_json_schema(schema: Any, find_external: Callable[[str], Any] = lambda name: None) -> dict[str, Any] | None:
     """Return the JSON Schema of a record, or None if it is not an Avro record or uses an undeclared type.
 
-    `elsewhere` returns the type with a full name that another file declares.
+    `find_external` returns the type with a full name that another file declares.
     """
     if not isinstance(schema, dict) or schema.get("type") != "record":
         return None
-    reading = _Reading(elsewhere)
+    converter = _AvroConverter(find_external)
     try:
-        made = reading.type(schema, 0)
+        converted = converter.type(schema, 0)
     except ValueError:
         return None
-    used = {name: each for name, each in reading.named.items() if name in reading.referred}
-    return {**made, "$defs": used} if used else made
+    used = {name: definition for name, definition in converter.definitions.items() if name in converter.referenced}
+    return {**converted, "$defs": used} if used else converted
 
 
-class _Reading:
-    def __init__(self, elsewhere: Callable[[str], Any]) -> None:
-        self.elsewhere = elsewhere
-        self.named: dict[str, dict[str, Any]] = {}
+class _AvroConverter:
+    def __init__(self, find_external: Callable[[str], Any]) -> None:
+        self.find_external = find_external
+        self.definitions: dict[str, dict[str, Any]] = {}
         self.keys: dict[str, str] = {}
         """Keys in $defs by full name: the short name, unless another type already uses it."""
-        self.space = ""
-        self.referred: set[str] = set()
+        self.namespace = ""
+        self.referenced: set[str] = set()
         self.count = 0
 
     def type(self, schema: Any, depth: int) -> dict[str, Any]:
@@ -53,36 +53,38 @@ class _Reading:
         if isinstance(schema, str):
             return self.reference(schema, depth)
         if isinstance(schema, list):
-            return _union([self.type(each, depth + 1) for each in schema])
+            return _build_union([self.type(member, depth + 1) for member in schema])
         if not isinstance(schema, dict):
             raise ValueError("no type")
         logical = schema.get("logicalType")
         if isinstance(logical, str) and logical in _LOGICAL:
             return dict(_LOGICAL[logical])
-        return self.complex(schema, depth)
+        return self.convert_complex(schema, depth)
 
     def reference(self, name: str, depth: int) -> dict[str, Any]:
-        if name in _PLAIN:
-            return dict(_PLAIN[name])
+        if name in _PRIMITIVES:
+            return dict(_PRIMITIVES[name])
         short = name.rpartition(".")[2]
-        full = name if "." in name else _full(self.space, name)
+        full = name if "." in name else _qualify(self.namespace, name)
         # Some registries accept short names from other namespaces. This is supported if only one type matches.
         key = self.keys.get(full) or (short if short in self.keys.values() and "." not in name else "")
-        if not key and (declared := self.elsewhere(full)):
+        if not key and (declared := self.find_external(full)):
             return self.type(declared, depth + 1)
         if not key:
             raise ValueError(f"{name} is not declared")
-        self.referred.add(key)
+        self.referenced.add(key)
         return {"$ref": f"#/$defs/{key}"}
 
-    def complex(self, schema: dict[str, Any], depth: int) -> dict[str, Any]:
+    def convert_complex(self, schema: dict[str, Any], depth: int) -> dict[str, Any]:
         match schema.get("type"):
             case "array":
                 return {"type": "array", "items": self.type(schema.get("items"), depth + 1)}
             case "map":
                 return {"type": "object", "additionalProperties": self.type(schema.get("values"), depth + 1)}
             case "enum":
-                return self.keep(schema, {"enum": [each for each in _list(schema, "symbols") if isinstance(each, str)]})
+                return self.keep(
+                    schema, {"enum": [symbol for symbol in _require_list(schema, "symbols") if isinstance(symbol, str)]}
+                )
             case "fixed":
                 return self.keep(schema, {"type": "string"})
             case "record" | "error":
@@ -91,50 +93,50 @@ class _Reading:
                 return self.type(inner, depth + 1)
 
     def record(self, schema: dict[str, Any], depth: int) -> dict[str, Any]:
-        outside = self.space
-        self.space = self.declare(schema).rpartition(".")[0]
+        outer_namespace = self.namespace
+        self.namespace = self.declare(schema).rpartition(".")[0]
         properties: dict[str, Any] = {}
         required = []
-        for field in _list(schema, "fields"):
+        for field in _require_list(schema, "fields"):
             if not isinstance(field, dict) or not isinstance(field.get("name"), str):
                 raise ValueError("a field without a name")
-            made = self.type(field.get("type"), depth + 1)
-            properties[field["name"]] = _described(made, field.get("doc"))
+            converted = self.type(field.get("type"), depth + 1)
+            properties[field["name"]] = _add_description(converted, field.get("doc"))
             if "default" not in field:
                 required.append(field["name"])
-        made = {"type": "object", "properties": properties, **({"required": required} if required else {})}
-        self.space = outside
-        return self.keep(schema, _described(made, schema.get("doc")))
+        converted = {"type": "object", "properties": properties, **({"required": required} if required else {})}
+        self.namespace = outer_namespace
+        return self.keep(schema, _add_description(converted, schema.get("doc")))
 
-    def keep(self, schema: dict[str, Any], made: dict[str, Any]) -> dict[str, Any]:
-        self.named[self.keys[self.declare(schema)]] = made
-        return made
+    def keep(self, schema: dict[str, Any], converted: dict[str, Any]) -> dict[str, Any]:
+        self.definitions[self.keys[self.declare(schema)]] = converted
+        return converted
 
     def declare(self, schema: dict[str, Any]) -> str:
         """Return the full name, using the type's own namespace or that of the enclosing type."""
-        name, space = schema.get("name"), schema.get("namespace")
+        name, namespace = schema.get("name"), schema.get("namespace")
         if not isinstance(name, str):
             raise ValueError("a type without a name")
-        full = name if "." in name else _full(space if isinstance(space, str) else self.space, name)
+        full = name if "." in name else _qualify(namespace if isinstance(namespace, str) else self.namespace, name)
         short = full.rpartition(".")[2][:100]
         self.keys.setdefault(full, full[:300] if short in self.keys.values() else short)
         return full
 
 
-def full_name(schema: Any) -> str:
+def get_full_name(schema: Any) -> str:
     """Return the name of a top-level type with its namespace, or "" if it has no name."""
-    name, space = (schema.get("name"), schema.get("namespace")) if isinstance(schema, dict) else (None, None)
+    name, namespace = (schema.get("name"), schema.get("namespace")) if isinstance(schema, dict) else (None, None)
     if not isinstance(name, str):
         return ""
-    return _full(space, name) if isinstance(space, str) and "." not in name else name
+    return _qualify(namespace, name) if isinstance(namespace, str) and "." not in name else name
 
 
-def _full(space: str, name: str) -> str:
-    return f"{space}.{name}" if space else name
+def _qualify(namespace: str, name: str) -> str:
+    return f"{namespace}.{name}" if namespace else name
 
 
-def _union(types: list[dict[str, Any]]) -> dict[str, Any]:
-    others = [each for each in types if each != {"type": "null"}]
+def _build_union(types: list[dict[str, Any]]) -> dict[str, Any]:
+    others = [member for member in types if member != {"type": "null"}]
     if len(others) == len(types) == 1:
         return types[0]
     if len(others) == 1 and len(types) == 2 and isinstance(others[0].get("type"), str):
@@ -142,12 +144,12 @@ def _union(types: list[dict[str, Any]]) -> dict[str, Any]:
     return {"anyOf": types}
 
 
-def _described(schema: dict[str, Any], doc: Any) -> dict[str, Any]:
+def _add_description(schema: dict[str, Any], doc: Any) -> dict[str, Any]:
     return schema | {"description": doc[:1_000]} if isinstance(doc, str) and "$ref" not in schema else schema
 
 
-def _list(schema: dict[str, Any], name: str) -> list[Any]:
-    found = schema.get(name)
-    if not isinstance(found, list):
+def _require_list(schema: dict[str, Any], name: str) -> list[Any]:
+    entries = schema.get(name)
+    if not isinstance(entries, list):
         raise ValueError(f"{name} is not a list")
-    return found
+    return entries

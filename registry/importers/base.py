@@ -18,16 +18,16 @@ __all__ = [
     "Description",
     "Group",
     "ImportOptions",
-    "Imported",
+    "ImportReport",
+    "ImportResult",
     "Importer",
     "Kind",
-    "Ledger",
     "Note",
     "Path",
     "Role",
     "Sides",
-    "by_names",
-    "settled",
+    "accept_nothing",
+    "drop_invalid_values",
 ]
 
 MAX_NOTES = 2_000
@@ -82,7 +82,7 @@ class Description:
 
 
 @dataclass(frozen=True, slots=True)
-class Imported:
+class ImportResult:
     """A document that `documents.parse` accepts, with the import report."""
 
     format: str
@@ -146,41 +146,41 @@ class Importer:
     label: str
     accepts: Callable[[str, str], bool]
     """Recognizes the format by the file name and the first characters."""
-    read: Callable[[str, ImportOptions], Imported]
+    read: Callable[[str, ImportOptions], ImportResult]
     names: tuple[tuple[str, ...], ...] = ()
     """Top-level names that identify the format. All names in any one of the groups have to be present."""
     max_length: int = 2_000_000
 
 
-def by_names(filename: str, head: str) -> bool:
+def accept_nothing(filename: str, head: str) -> bool:
     """Accept no file by its beginning. For formats that are only recognized by their top-level names."""
     return False
 
 
 @dataclass(slots=True)
-class Ledger:
+class ImportReport:
     """Collects the notes of an import. `line_at` returns the line of a location in the source."""
 
     line_at: Callable[[Path], int | None] = lambda path: None
-    shown: Callable[[Path], str] = lambda path: pointer(path)
+    shown: Callable[[Path], str] = lambda path: to_json_pointer(path)
     file_at: Callable[[Path], str] = lambda path: ""
     counts: Counter[Kind] = field(default_factory=Counter)
     understood: list[Note] = field(default_factory=list)
     left_out: list[Note] = field(default_factory=list)
 
     @classmethod
-    def by_line(cls) -> "Ledger":
+    def by_line(cls) -> "ImportReport":
         """Return a ledger for locations that start with their line number: (12, "KV", "Range")."""
         return cls(
             lambda path: path[0] if path and isinstance(path[0], int) else None,
             lambda path: " › ".join(str(step)[:100] for step in path[1:]),
         )
 
-    def took(self, path: Path, target: str, text: str) -> None:
+    def note_taken(self, path: Path, target: str, text: str) -> None:
         """Report that something was imported, and where it is in the record."""
         self._add(self.understood, path, target, text, "taken")
 
-    def guessed(self, path: Path, target: str, text: str) -> None:
+    def note_guessed(self, path: Path, target: str, text: str) -> None:
         """Report that something was inferred that the source does not state explicitly."""
         self._add(self.understood, path, target, text, "guessed")
 
@@ -188,11 +188,11 @@ class Ledger:
         """Report that something was not imported, and why."""
         self._add(self.left_out, path, target, text, "left")
 
-    def passed(self, path: Path, text: str) -> None:
+    def note_skipped(self, path: Path, text: str) -> None:
         """Report that something was skipped because a design record does not need it."""
         self._add(self.left_out, path, "", text, "passed")
 
-    def imported(
+    def finish(
         self,
         format: str,  # noqa: A002
         document: dict[str, Any],
@@ -201,11 +201,13 @@ class Ledger:
         groups: Iterable[Group] = (),
         reference: Callable[[], Iterable[Entry]] | None = None,
         interface: Callable[[], Interface] = lambda: Interface({}),
-    ) -> Imported:
+    ) -> ImportResult:
         """Finish the import and return its result."""
-        kept = settled(document, self)
-        understood, left_out = tuple(_ordered(self.understood)), tuple(_ordered(self.left_out))
-        return Imported(format, kept, understood, left_out, title, tuple(groups)[:MAX_GROUPS], reference, interface)
+        valid_document = drop_invalid_values(document, self)
+        understood, left_out = tuple(_sort_notes(self.understood)), tuple(_sort_notes(self.left_out))
+        return ImportResult(
+            format, valid_document, understood, left_out, title, tuple(groups)[:MAX_GROUPS], reference, interface
+        )
 
     def _add(self, notes: list[Note], path: Path, target: str, text: str, kind: Kind) -> None:
         self.counts[kind] += 1
@@ -215,68 +217,68 @@ class Ledger:
             notes.append(Note(None, "", "", f"More than {MAX_NOTES:,} notes; the rest is not listed.", kind))
 
 
-def _ordered(notes: list[Note]) -> Iterable[Note]:
+def _sort_notes(notes: list[Note]) -> Iterable[Note]:
     return sorted(dict.fromkeys(notes), key=lambda note: (note.file, note.line is None, note.line or 0))
 
 
-def pointer(path: Path) -> str:
+def to_json_pointer(path: Path) -> str:
     """Return a location as a JSON pointer: `/paths/~1pets/get`."""
     return "".join("/" + str(step).replace("~", "~0").replace("/", "~1") for step in path)
 
 
-def settled(document: dict[str, Any], ledger: Ledger) -> dict[str, Any]:
+def drop_invalid_values(document: dict[str, Any], report: ImportReport) -> dict[str, Any]:
     """Return `document` without the values that are invalid in a record, and report each of them."""
     for _ in range(MAX_ROUNDS):
         try:
-            kept: dict[str, Any] = documents.dump(documents.parse(document))
+            valid_document: dict[str, Any] = documents.dump(documents.parse(document))
         except InvalidRecord as error:
-            if not all(each.location for each in error.problems):
+            if not all(problem.location for problem in error.problems):
                 raise
-            _drop(document, error.problems, ledger)
+            _drop_values(document, error.problems, report)
         else:
-            return kept
+            return valid_document
     message = "has too many values that can't be imported"
     raise InvalidRecord([Problem("", message, "Correct the file, or import a part of it.")])
 
 
-def _drop(document: dict[str, Any], problems: list[Problem], ledger: Ledger) -> None:
-    for problem in sorted(problems, key=lambda each: _by_place(each.location), reverse=True):
-        lost = _remove(document, problem.location)
-        ledger.left(problem.location, f"{problem.path}: {problem.message}{lost}"[:5_000], problem.path)
+def _drop_values(document: dict[str, Any], problems: list[Problem], report: ImportReport) -> None:
+    for problem in sorted(problems, key=lambda entry: _get_sort_key(entry.location), reverse=True):
+        remark = _remove(document, problem.location)
+        report.left(problem.location, f"{problem.path}: {problem.message}{remark}"[:5_000], problem.path)
 
 
-def _by_place(location: Path) -> list[tuple[bool, int, str]]:
+def _get_sort_key(location: Path) -> list[tuple[bool, int, str]]:
     return [(isinstance(step, int), step if isinstance(step, int) else 0, str(step)) for step in location]
 
 
 def _remove(document: Any, location: Path) -> str:
     """Remove the value at `location`. If it is a list that is too long, remove only its end, and name those items."""
-    here = document
+    node = document
     for step in location[:-1]:
-        if not _has(here, step) or not isinstance(here[step], dict | list):
-            _delete(here, step)
+        if not _has_step(node, step) or not isinstance(node[step], dict | list):
+            _delete(node, step)
             return ""
-        here = here[step]
+        node = node[step]
     last = location[-1]
-    if _has(here, last) and isinstance(here[last], list) and len(here[last]) > MAX_LIST_LENGTH:
-        return _shorten(here[last])
-    _delete(here, last)
+    if _has_step(node, last) and isinstance(node[last], list) and len(node[last]) > MAX_LIST_LENGTH:
+        return _shorten(node[last])
+    _delete(node, last)
     return ""
 
 
 def _shorten(items: list[Any]) -> str:
     """Keep the first items, and return a remark that names the others."""
-    names = [str(each.get("name", "")) if isinstance(each, dict) else str(each) for each in items[MAX_LIST_LENGTH:]]
+    names = [str(entry.get("name", "")) if isinstance(entry, dict) else str(entry) for entry in items[MAX_LIST_LENGTH:]]
     del items[MAX_LIST_LENGTH:]
     return f"; the first {MAX_LIST_LENGTH} are kept, left out: {', '.join(names)}"
 
 
-def _has(here: Any, step: str | int) -> bool:
+def _has_step(node: Any, step: str | int) -> bool:
     if isinstance(step, int):
-        return isinstance(here, list) and step < len(here)
-    return isinstance(here, dict) and step in here
+        return isinstance(node, list) and step < len(node)
+    return isinstance(node, dict) and step in node
 
 
-def _delete(here: Any, step: str | int) -> None:
-    if _has(here, step):
-        del here[step]
+def _delete(node: Any, step: str | int) -> None:
+    if _has_step(node, step):
+        del node[step]

@@ -5,13 +5,13 @@ from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 from typing import Any
 
-from .fitting import duration, format_iso, line, one_value
+from .fitting import format_iso, pick_value, to_duration, to_line
 
-__all__ = ["Fact", "channel_facts", "group_of"]
+__all__ = ["Fact", "get_consumer_group", "read_channel_facts"]
 
 DAY = 86_400
 QUEUES = ("amqp", "amqp1", "sqs", "jms", "ibmmq", "anypointmq")
-TOLD = ("bindingVersion",)
+IGNORED_KEYS = ("bindingVersion",)
 
 
 @dataclass(frozen=True, slots=True)
@@ -23,10 +23,10 @@ class Fact:
     value: Any
 
 
-def channel_facts(bindings: dict[str, Any], channel: dict[str, Any]) -> Iterator[Fact]:
+def read_channel_facts(bindings: dict[str, Any], channel: dict[str, Any]) -> Iterator[Fact]:
     """Yield all facts about the topic. The protocol's bindings come before extensions."""
     for protocol, settings in bindings.items():
-        if protocol in TOLD or settings is None:
+        if protocol in IGNORED_KEYS or settings is None:
             continue
         if protocol in READERS and isinstance(settings, dict):
             place = ("bindings", protocol)
@@ -34,90 +34,96 @@ def channel_facts(bindings: dict[str, Any], channel: dict[str, Any]) -> Iterator
                 yield Fact((*place, *fact.place), fact.field, fact.value)
             if protocol in QUEUES and not _is_topic(settings):
                 yield Fact(place, "kind", "queue")
-            yield from _extensions(settings, place)
+            yield from _read_extensions(settings, place)
         elif protocol not in ("ws", "http"):
             yield Fact(("bindings", protocol), "", f"Bindings for {protocol[:40]} are not part of a design record.")
-    yield from _extensions(channel, ())
+    yield from _read_extensions(channel, ())
 
 
-def group_of(bindings: dict[str, Any]) -> str | None:
+def get_consumer_group(bindings: dict[str, Any]) -> str | None:
     """Return the consumer group of an operation."""
-    kafka, nats, pulsar = (_dict(bindings.get(each)) for each in ("kafka", "nats", "pulsar"))
-    return one_value(kafka.get("groupId")) or line(nats.get("queue")) or line(pulsar.get("subscription"))
+    kafka, nats, pulsar = (_as_dict(bindings.get(protocol)) for protocol in ("kafka", "nats", "pulsar"))
+    return pick_value(kafka.get("groupId")) or to_line(nats.get("queue")) or to_line(pulsar.get("subscription"))
 
 
-def _kafka(settings: dict[str, Any]) -> Iterator[Fact]:
-    yield Fact((), "name", line(settings.get("topic")))
-    yield Fact(("partitions",), "partitions", _count(settings.get("partitions")))
-    yield Fact(("replicas",), "replication_factor", _count(settings.get("replicas")))
-    configuration = _dict(settings.get("topicConfiguration"))
+def _read_kafka(settings: dict[str, Any]) -> Iterator[Fact]:
+    yield Fact((), "name", to_line(settings.get("topic")))
+    yield Fact(("partitions",), "partitions", _to_count(settings.get("partitions")))
+    yield Fact(("replicas",), "replication_factor", _to_count(settings.get("replicas")))
+    configuration = _as_dict(settings.get("topicConfiguration"))
     for name, value in configuration.items():
         place = ("topicConfiguration", name)
         if name == "retention.ms":
-            milliseconds = _whole(value)
-            kept = format_iso(milliseconds // 1_000) if milliseconds is not None and milliseconds >= 0 else None
+            milliseconds = _to_integer(value)
+            retention = format_iso(milliseconds // 1_000) if milliseconds is not None and milliseconds >= 0 else None
             endless = "Messages are kept forever, but a design record needs a duration." if milliseconds == -1 else ""
-            yield Fact(place, "" if endless else "retention", endless or kept)
+            yield Fact(place, "" if endless else "retention", endless or retention)
         else:
             yield Fact(place, "", f"{name[:60]} is not part of a design record.")
 
 
-def _amqp(settings: dict[str, Any]) -> Iterator[Fact]:
-    queue = _dict(settings.get("queue"))
-    yield Fact((), "name", line(queue.get("name")))
+def _read_amqp(settings: dict[str, Any]) -> Iterator[Fact]:
+    queue = _as_dict(settings.get("queue"))
+    yield Fact((), "name", to_line(queue.get("name")))
     for holder in ("arguments", "x-arguments", "properties"):
-        arguments = _dict(queue.get(holder))
-        alive = _whole(arguments.get("x-message-ttl"))
-        yield Fact(("queue", holder), "retention", None if alive is None else format_iso(alive // 1_000))
-        routed = line(arguments.get("x-dead-letter-routing-key")) or line(arguments.get("x-dead-letter-exchange"))
-        yield Fact(("queue", holder), "dead_letter", routed)
+        arguments = _as_dict(queue.get(holder))
+        ttl_ms = _to_integer(arguments.get("x-message-ttl"))
+        yield Fact(("queue", holder), "retention", None if ttl_ms is None else format_iso(ttl_ms // 1_000))
+        dead_letter = to_line(arguments.get("x-dead-letter-routing-key")) or to_line(
+            arguments.get("x-dead-letter-exchange")
+        )
+        yield Fact(("queue", holder), "dead_letter", dead_letter)
 
 
-def _sqs(settings: dict[str, Any]) -> Iterator[Fact]:
-    queue = _dict(settings.get("queue"))
-    yield Fact(("queue",), "name", line(queue.get("name")))
-    kept = _whole(queue.get("messageRetentionPeriod"))
-    yield Fact(("queue",), "retention", None if kept is None else format_iso(kept))
-    target = _dict(_dict(queue.get("redrivePolicy")).get("deadLetterQueue"))
-    own = _dict(settings.get("deadLetterQueue"))
-    named = line(target.get("name")) or (line(target.get("arn")) or "").rpartition(":")[2] or line(own.get("name"))
-    yield Fact(("queue", "redrivePolicy"), "dead_letter", named or None)
+def _read_sqs(settings: dict[str, Any]) -> Iterator[Fact]:
+    queue = _as_dict(settings.get("queue"))
+    yield Fact(("queue",), "name", to_line(queue.get("name")))
+    retention_seconds = _to_integer(queue.get("messageRetentionPeriod"))
+    yield Fact(("queue",), "retention", None if retention_seconds is None else format_iso(retention_seconds))
+    target = _as_dict(_as_dict(queue.get("redrivePolicy")).get("deadLetterQueue"))
+    dead_letter_queue = _as_dict(settings.get("deadLetterQueue"))
+    dead_letter = (
+        to_line(target.get("name"))
+        or (to_line(target.get("arn")) or "").rpartition(":")[2]
+        or to_line(dead_letter_queue.get("name"))
+    )
+    yield Fact(("queue", "redrivePolicy"), "dead_letter", dead_letter or None)
 
 
-def _pubsub(settings: dict[str, Any]) -> Iterator[Fact]:
-    yield Fact((), "name", (line(settings.get("topic")) or "").rpartition("/")[2] or None)
-    yield Fact((), "retention", duration(line(settings.get("messageRetentionDuration")) or ""))
+def _read_pubsub(settings: dict[str, Any]) -> Iterator[Fact]:
+    yield Fact((), "name", (to_line(settings.get("topic")) or "").rpartition("/")[2] or None)
+    yield Fact((), "retention", to_duration(to_line(settings.get("messageRetentionDuration")) or ""))
 
 
-def _pulsar(settings: dict[str, Any]) -> Iterator[Fact]:
-    minutes = _whole(_dict(settings.get("retention")).get("time"))
+def _read_pulsar(settings: dict[str, Any]) -> Iterator[Fact]:
+    minutes = _to_integer(_as_dict(settings.get("retention")).get("time"))
     yield Fact(("retention",), "retention", format_iso(minutes * 60) if minutes and minutes > 0 else None)
 
 
-def _jms(settings: dict[str, Any]) -> Iterator[Fact]:
-    yield Fact((), "name", line(settings.get("destination")))
+def _read_jms(settings: dict[str, Any]) -> Iterator[Fact]:
+    yield Fact((), "name", to_line(settings.get("destination")))
 
 
-def _ibmmq(settings: dict[str, Any]) -> Iterator[Fact]:
-    queue, topic = _dict(settings.get("queue")), _dict(settings.get("topic"))
-    yield Fact((), "name", line(queue.get("objectName")) or line(topic.get("string")))
+def _read_ibmmq(settings: dict[str, Any]) -> Iterator[Fact]:
+    queue, topic = _as_dict(settings.get("queue")), _as_dict(settings.get("topic"))
+    yield Fact((), "name", to_line(queue.get("objectName")) or to_line(topic.get("string")))
 
 
-def _nothing(settings: dict[str, Any]) -> Iterator[Fact]:
+def _read_nothing(settings: dict[str, Any]) -> Iterator[Fact]:
     """Yield nothing, for protocols whose channel bindings are not settings of a topic."""
     return iter(())
 
 
 READERS: dict[str, Callable[[dict[str, Any]], Iterator[Fact]]] = {
-    "kafka": _kafka,
-    "amqp": _amqp,
-    "sqs": _sqs,
-    "googlepubsub": _pubsub,
-    "pulsar": _pulsar,
-    "jms": _jms,
-    "ibmmq": _ibmmq,
-    "mqtt": _nothing,
-    "nats": _nothing,
+    "kafka": _read_kafka,
+    "amqp": _read_amqp,
+    "sqs": _read_sqs,
+    "googlepubsub": _read_pubsub,
+    "pulsar": _read_pulsar,
+    "jms": _read_jms,
+    "ibmmq": _read_ibmmq,
+    "mqtt": _read_nothing,
+    "nats": _read_nothing,
 }
 
 
@@ -125,7 +131,7 @@ def _is_topic(settings: dict[str, Any]) -> bool:
     return settings.get("destinationType") == "topic"
 
 
-_EXTENDED = {
+_EXTENSION_FIELDS = {
     "deadletter": "dead_letter",
     "deadletterqueue": "dead_letter",
     "deadlettertopic": "dead_letter",
@@ -143,19 +149,19 @@ _EXTENDED = {
 }
 
 
-def _extensions(holder: dict[str, Any], place: tuple[str, ...]) -> Iterator[Fact]:
+def _read_extensions(holder: dict[str, Any], place: tuple[str, ...]) -> Iterator[Fact]:
     """Read extensions such as `x-dead-letter-queue: orders.dlq`."""
     for name, value in holder.items():
-        field = _EXTENDED.get(re.sub("[^a-z]", "", name[2:].lower())) if name.startswith("x-") else None
+        field = _EXTENSION_FIELDS.get(re.sub("[^a-z]", "", name[2:].lower())) if name.startswith("x-") else None
         if field == "retention":
-            yield Fact((*place, name), field, duration(line(value) or ""))
+            yield Fact((*place, name), field, to_duration(to_line(value) or ""))
         elif field in ("partitions", "replication_factor"):
-            yield Fact((*place, name), field, _count(value))
+            yield Fact((*place, name), field, _to_count(value))
         elif field:
-            yield Fact((*place, name), field, one_value(value) or line(_dict(value).get("name")))
+            yield Fact((*place, name), field, pick_value(value) or to_line(_as_dict(value).get("name")))
 
 
-def _whole(value: Any) -> int | None:
+def _to_integer(value: Any) -> int | None:
     """Return an integer that is written as a number or as text."""
     if isinstance(value, str) and re.fullmatch(r"-?\d{1,15}", value):
         return int(value)
@@ -165,10 +171,10 @@ def _whole(value: Any) -> int | None:
     return value if isinstance(value, int) and not isinstance(value, bool) and abs(value) < 10**15 else None
 
 
-def _count(value: Any) -> int | None:
-    found = _whole(value)
-    return found if found is not None and found > 0 else None
+def _to_count(value: Any) -> int | None:
+    number = _to_integer(value)
+    return number if number is not None and number > 0 else None
 
 
-def _dict(value: Any) -> dict[str, Any]:
+def _as_dict(value: Any) -> dict[str, Any]:
     return value if isinstance(value, dict) else {}

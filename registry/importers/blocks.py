@@ -5,7 +5,18 @@ import re
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 
-__all__ = ["Block", "Fence", "Heading", "Pair", "Table", "Text", "blocks", "brief", "listed", "plain"]
+__all__ = [
+    "Block",
+    "Fence",
+    "Heading",
+    "Pair",
+    "Table",
+    "Text",
+    "split_blocks",
+    "split_list",
+    "strip_markdown",
+    "to_short_text",
+]
 
 MAX_PAIRS = 100
 """The maximum number of labelled values on one line. A line with more is treated as text."""
@@ -80,58 +91,67 @@ class Text:
 Block = Heading | Fence | Table | Pair | Text
 
 
-Finds = Callable[[list[str], int], tuple[list[Block], int] | None]
+BlockFinder = Callable[[list[str], int], tuple[list[Block], int] | None]
 """A function that looks for further blocks at a line, and returns them with the number of the line after them."""
 
 
-def blocks(text: str, more: Finds = lambda lines, at: None) -> Iterator[Block]:
+def split_blocks(text: str, find_extra: BlockFinder = lambda lines, index: None) -> Iterator[Block]:
     """Yield the blocks of `text` in order."""
     lines = text.split("\n")
-    at, front = 0, _end_of_front_matter(lines)
-    while at < len(lines):
-        line = lines[at].rstrip()
+    index, front_matter_end = 0, _find_front_matter_end(lines)
+    while index < len(lines):
+        line = lines[index].rstrip()
         if fence := _FENCE.fullmatch(line):
-            end = _end_of_fence(lines, at + 1, fence[1])
-            yield Fence(at + 1, fence[2].lower(), "\n".join(lines[at + 1 : end]).strip(), fence[3].strip())
-            at = end + 1
-        elif "|" in line and at + 1 < len(lines) and "-" in lines[at + 1] and _RULE.fullmatch(lines[at + 1].strip()):
-            end = at + 2
+            end = _find_fence_end(lines, index + 1, fence[1])
+            yield Fence(index + 1, fence[2].lower(), "\n".join(lines[index + 1 : end]).strip(), fence[3].strip())
+            index = end + 1
+        elif (
+            "|" in line
+            and index + 1 < len(lines)
+            and "-" in lines[index + 1]
+            and _RULE.fullmatch(lines[index + 1].strip())
+        ):
+            end = index + 2
             while end < len(lines) and "|" in lines[end]:
                 end += 1
-            rows = tuple((number + 1, _cells(lines[number])) for number in range(at + 2, end))
-            yield Table(at + 1, tuple(plain(each) for each in _cells(line)), rows)
-            at = end
-        elif line.strip() and front < at < len(lines) - 1 and (under := _UNDERLINE.fullmatch(lines[at + 1])):
-            yield _heading(at + 1, 1 if under[1] else 2, line.strip())
-            at += 2
-        elif line and (found := more(lines, at)):
-            yield from found[0]
-            at = found[1]
+            rows = tuple((number + 1, _split_cells(lines[number])) for number in range(index + 2, end))
+            yield Table(index + 1, tuple(strip_markdown(cell) for cell in _split_cells(line)), rows)
+            index = end
+        elif (
+            line.strip()
+            and front_matter_end < index < len(lines) - 1
+            and (underline := _UNDERLINE.fullmatch(lines[index + 1]))
+        ):
+            yield _parse_heading(index + 1, 1 if underline[1] else 2, line.strip())
+            index += 2
+        elif line and (extra := find_extra(lines, index)):
+            yield from extra[0]
+            index = extra[1]
         else:
-            yield from _line(_without_break(line.strip()), at + 1)
-            at += 1
+            yield from _parse_line(_strip_line_break(line.strip()), index + 1)
+            index += 1
 
 
-def _end_of_front_matter(lines: list[str]) -> int:
+def _find_front_matter_end(lines: list[str]) -> int:
     """Return the last line of front matter at the start of the document, or -1 if there is none."""
-    rules = [at for at, line in enumerate(lines[:MAX_PAIRS]) if line.rstrip() == "---"][:2]
+    rules = [index for index, line in enumerate(lines[:MAX_PAIRS]) if line.rstrip() == "---"][:2]
     return rules[1] if len(rules) > 1 and rules[0] == 0 else -1
 
 
-def _end_of_fence(lines: list[str], start: int, fence: str) -> int:
+def _find_fence_end(lines: list[str], start: int, fence: str) -> int:
     close = re.compile(rf" {{0,3}}{re.escape(fence[0])}{{{len(fence)},}}\s*")
-    return next((at for at in range(start, len(lines)) if close.fullmatch(lines[at])), len(lines))
+    return next((index for index in range(start, len(lines)) if close.fullmatch(lines[index])), len(lines))
 
 
-def _without_break(line: str) -> str:
+def _strip_line_break(line: str) -> str:
     """Remove a backslash for a line break from the end of a line, unless the backslash itself is escaped."""
-    ends = len(line) - len(line.rstrip("\\"))
-    return line[:-1].rstrip() if ends % 2 and not line.startswith("#") else line
+    backslashes = len(line) - len(line.rstrip("\\"))
+    return line[:-1].rstrip() if backslashes % 2 and not line.startswith("#") else line
 
 
-def _heading(number: int, level: int, written: str) -> Heading:
+def _parse_heading(number: int, level: int, raw: str) -> Heading:
     """Return a heading without its anchor and without formatting of the whole text."""
-    text = written.strip()
+    text = raw.strip()
     opened = text.rstrip("#")
     text = _ANCHOR.sub("", opened if opened[-1:].isspace() else text).strip()
     for mark in ("**", "__"):
@@ -141,71 +161,75 @@ def _heading(number: int, level: int, written: str) -> Heading:
     return Heading(number, level, (title and title[1]) or "", (title and title[2]) or "")
 
 
-def _line(line: str, number: int) -> Iterator[Block]:
+def _parse_line(line: str, number: int) -> Iterator[Block]:
     if not line or re.fullmatch(r"[-*_]{3,}", line):
         return
     if heading := _HEADING.fullmatch(line):
-        yield _heading(number, len(heading[1]), heading[2])
-    elif pairs := list(_pairs(line, number)):
+        yield _parse_heading(number, len(heading[1]), heading[2])
+    elif pairs := list(_parse_pairs(line, number)):
         yield from pairs
     else:
         yield Text(number, line)
 
 
-def _pairs(line: str, number: int) -> Iterator[Pair]:
+def _parse_pairs(line: str, number: int) -> Iterator[Pair]:
     if line.count("**") > MAX_PAIRS or line.count(" | ") > MAX_PAIRS:
         return
     start = re.sub(r"^[-*•]\s+", "", line)
     bold = list(_BOLD_PAIR.finditer(start))
     if bold and bold[0].start() == 0:
-        ends = [each.start() for each in bold[1:]] + [len(start)]
-        for each, end in zip(bold, ends, strict=True):
-            value = start[each.end() : end].strip()
-            yield Pair(number, each[1].strip(), value.removesuffix(" |") if end < len(start) else value)
+        ends = [match.start() for match in bold[1:]] + [len(start)]
+        for match, end in zip(bold, ends, strict=True):
+            value = start[match.end() : end].strip()
+            yield Pair(number, match[1].strip(), value.removesuffix(" |") if end < len(start) else value)
         return
     parts = _split(line, " | ")
     for part in parts:
-        found = _PAIR.fullmatch(part.strip())
-        if found is None:
+        pair_match = _PAIR.fullmatch(part.strip())
+        if pair_match is None:
             return
-        yield Pair(number, found[1].strip(), (found[2] or "").strip(), line if len(parts) == 1 else "")
+        yield Pair(number, pair_match[1].strip(), (pair_match[2] or "").strip(), line if len(parts) == 1 else "")
 
 
 def _split(line: str, sign: str) -> list[str]:
     """Split `a: 1 | b: 2` into two if both have labels. Alternatives such as `Type: x | y` stay together."""
     parts = line.split(sign)
-    return parts if all(_PAIR.fullmatch(each.strip()) for each in parts) else [line]
+    return parts if all(_PAIR.fullmatch(part.strip()) for part in parts) else [line]
 
 
-def _cells(row: str) -> tuple[str, ...]:
+def _split_cells(row: str) -> tuple[str, ...]:
     inner = row.strip().removeprefix("|")
-    cells = [found[1].strip() for found in _CELL.finditer(inner) if found[0]]
+    cells = [match[1].strip() for match in _CELL.finditer(inner) if match[0]]
     return tuple(cells)
 
 
-def brief(written: str) -> str:
+def to_short_text(raw: str) -> str:
     """Return a short value without Markdown and with single spaces, or an empty string if it is too long."""
-    text = " ".join(plain(written[: 10 * MAX_VALUE_LENGTH]).split())
-    return text if len(text) <= MAX_VALUE_LENGTH and len(written) <= 10 * MAX_VALUE_LENGTH else ""
+    text = " ".join(strip_markdown(raw[: 10 * MAX_VALUE_LENGTH]).split())
+    return text if len(text) <= MAX_VALUE_LENGTH and len(raw) <= 10 * MAX_VALUE_LENGTH else ""
 
 
-def plain(written: str) -> str:
+def strip_markdown(raw: str) -> str:
     """Return a cell or value without Markdown: formatting of the whole text, escapes and line breaks."""
-    text = written.strip()
+    text = raw.strip()
     for mark in ("**", "`", "*"):
         if len(text) > 2 * len(mark) and text.startswith(mark) and text.endswith(mark):
             inner = text[len(mark) : -len(mark)]
             text = inner if mark[0] not in inner and not inner.endswith("\\") else text
-    return _MARKED.sub(_unmarked, text).strip()
+    return _MARKED.sub(_unescape, text).strip()
 
 
-def _unmarked(found: re.Match[str]) -> str:
-    return found[1] or ("\n" if found[2] else html.unescape(found[0]))
+def _unescape(match: re.Match[str]) -> str:
+    return match[1] or ("\n" if match[2] else html.unescape(match[0]))
 
 
-def listed(written: str) -> list[str]:
+def split_list(raw: str) -> list[str]:
     """Split a list at commas, semicolons and line breaks. Within an item, these characters are escaped with a
     backslash. An empty item is written as EMPTY.
     """
-    found = [each.strip() for each in _ITEM.findall(written)]
-    return ["" if each == EMPTY else text for each in found if each not in ("—", "-") and (text := plain(each))]
+    entries = [entry.strip() for entry in _ITEM.findall(raw)]
+    return [
+        "" if entry == EMPTY else text
+        for entry in entries
+        if entry not in ("—", "-") and (text := strip_markdown(entry))
+    ]

@@ -7,25 +7,34 @@ from typing import Any
 
 from ..definitions import examples, schemas
 from ..record.events import Event
-from .fitting import kebab, slug, text_of
-from .schemas import misfit
+from .fitting import as_text, to_kebab_case, to_slug
+from .schemas import find_example_problem
 
-__all__ = ["envelope", "event_source", "event_type", "example_made", "owner", "payload_of"]
+__all__ = [
+    "build_envelope",
+    "build_event_source",
+    "build_event_type",
+    "extract_payload",
+    "generate_example",
+    "guess_domain",
+]
 
-MAX_MADE_LENGTH = 20_000
+MAX_EXAMPLE_LENGTH = 20_000
 MAIL_PROVIDERS = ("gmail", "googlemail", "outlook", "hotmail", "live", "yahoo", "icloud", "proton", "protonmail", "gmx")
 CLOUDS = ("amazonaws.com", "azure.com", "windows.net", "confluent.cloud", "googleapis.com", "aivencloud.com")
 _HOST = re.compile(r"^(?:[a-z+]+://)?(?:[^@/]*@)?([a-z0-9.-]{1,253})(?::|/|$)", re.IGNORECASE)
 
 
-def owner(mail: Any, hosts: list[str]) -> str:
+def guess_domain(mail: Any, hosts: list[str]) -> str:
     """Return the publisher's domain in reverse order, such as `com.example`, or an empty string if unknown."""
-    return next((found for each in [text_of(mail).rpartition("@")[2], *hosts] if (found := _reversed(each))), "")
+    return next(
+        (domain for address in [as_text(mail).rpartition("@")[2], *hosts] if (domain := _reverse_domain(address))), ""
+    )
 
 
-def _reversed(address: str) -> str:
-    found = _HOST.match(address.strip())
-    parts = found[1].lower().strip(".").split(".") if found else []
+def _reverse_domain(address: str) -> str:
+    match = _HOST.match(address.strip())
+    parts = match[1].lower().strip(".").split(".") if match else []
     if len(parts) < 2 or not re.fullmatch("[a-z]{2,20}", parts[-1]) or parts[-2] in MAIL_PROVIDERS:
         return ""
     if ".".join(parts[-2:]) in CLOUDS or not parts[-2]:
@@ -33,35 +42,35 @@ def _reversed(address: str) -> str:
     return f"{parts[-1]}.{parts[-2]}"
 
 
-def event_type(domain: str, system: str, name: str) -> str | None:
+def build_event_type(domain: str, system: str, name: str) -> str | None:
     """Return the type of an event, such as `com.example.order-events.order.placed`."""
-    words = [slug(system), *(kebab(each) for each in name.split("."))]
+    words = [to_slug(system), *(to_kebab_case(part) for part in name.split("."))]
     return ".".join([domain, *filter(None, words)]) if domain and any(words[1:]) else None
 
 
-def event_source(identifier: Any, system: str) -> str | None:
+def build_event_source(identifier: Any, system: str) -> str | None:
     """Return the application's identifier if it is a URI, or else a path with the application's name."""
-    stated = text_of(identifier).strip()
-    if re.fullmatch(r"[a-z][a-z0-9+.-]{1,20}:[\w.,:/@#?=&%+-]{2,200}", stated, re.ASCII):
-        return stated
+    uri = as_text(identifier).strip()
+    if re.fullmatch(r"[a-z][a-z0-9+.-]{1,20}:[\w.,:/@#?=&%+-]{2,200}", uri, re.ASCII):
+        return uri
     return f"/{system}" if system else None
 
 
-def payload_of(example: Any) -> Any:
+def extract_payload(example: Any) -> Any:
     """Return the payload in the example of a message: plain data, JSON in a string, or nested as in AsyncAPI 2.0."""
     if not isinstance(example, dict):
         return None
     if "payload" not in example:
-        inner = [each for each in example.values() if isinstance(each, dict) and "payload" in each]
-        return payload_of(inner[0]) if inner else None
-    found = example["payload"]
-    if not isinstance(found, str):
-        return found
-    read = schemas.read(found[:50_000])
-    return found if read.problem else read.value
+        inner = [nested for nested in example.values() if isinstance(nested, dict) and "payload" in nested]
+        return extract_payload(inner[0]) if inner else None
+    payload = example["payload"]
+    if not isinstance(payload, str):
+        return payload
+    parsed = schemas.read(payload[:50_000])
+    return payload if parsed.problem else parsed.value
 
 
-def envelope(event: dict[str, Any], data: Any, content_type: str) -> dict[str, Any]:
+def build_envelope(event: dict[str, Any], data: Any, content_type: str) -> dict[str, Any]:
     """Return a complete CloudEvents envelope around the data of an event, which must have a type and a source."""
     return {
         "specversion": "1.0",
@@ -74,10 +83,14 @@ def envelope(event: dict[str, Any], data: Any, content_type: str) -> dict[str, A
     }
 
 
-def example_made(event: dict[str, Any]) -> str | None:
+def generate_example(event: dict[str, Any]) -> str | None:
     """Generate an example from the schema of an event's data, or return None if no valid one can be generated."""
     schema = event.get("data_schema")
     # Not validated here. Values that are invalid in a record are removed at the end of the import.
-    described = Event.model_construct(type=event["type"], source=event["source"], data_schema=schema)
-    made = examples.generate(described) if schema else None
-    return None if made is None or len(made) > MAX_MADE_LENGTH or misfit(schema, made, "data") else made
+    event_part = Event.model_construct(type=event["type"], source=event["source"], data_schema=schema)
+    example = examples.generate(event_part) if schema else None
+    return (
+        None
+        if example is None or len(example) > MAX_EXAMPLE_LENGTH or find_example_problem(schema, example, "data")
+        else example
+    )

@@ -5,7 +5,7 @@ from collections.abc import Callable
 
 from .blocks import MAX_VALUE_LENGTH, Block, Fence, Table, Text
 
-__all__ = ["copied"]
+__all__ = ["find_copied_blocks"]
 
 _LENGTH = r"\S+(?: (?:ms|s|sec|min|h|(?:second|minute|hour|day|week|month)s?))?"
 _CHANNEL = r"(?:PagerDuty|Slack|E-?mail|Webhook)(?: [#a-z{]\S*)?"
@@ -35,48 +35,50 @@ _DRAWING = re.compile(r"(?:flowchart|graph) [A-Z]{2}|sequenceDiagram")
 _PROTO = re.compile(r"(?:service|message|enum) \S+ \{|syntax = .+;|package .+;|import .+;")
 
 
-def copied(lines: list[str], at: int) -> tuple[list[Block], int] | None:
+def find_copied_blocks(lines: list[str], index: int) -> tuple[list[Block], int] | None:
     """Return the blocks that start at a line, and the number of the line after them, or None for an ordinary line."""
-    line = lines[at].rstrip()
+    line = lines[index].rstrip()
     if "\t" in line and line.partition("\t")[0].strip().lower() in _FIRST:
-        return _with_tabs(lines, at)
-    if known := _HEADS.get(" ".join(line.lower().split()).replace("topic / queue", "topic/queue")):
-        return _with_spaces(lines, at, *known)
+        return _read_tab_table(lines, index)
+    if layout := _HEADS.get(" ".join(line.lower().split()).replace("topic / queue", "topic/queue")):
+        return _read_space_table(lines, index, *layout)
     if line.startswith("{") and (line == "{" or line.startswith('{"')):
-        end = at if line.endswith("}") else _end(lines, at, lambda each: each.startswith("}"))
-        return ([_fence("json", lines, at, end + 1)], end + 1) if end < len(lines) else None
+        end = index if line.endswith("}") else _find_end(lines, index, lambda text: text.startswith("}"))
+        return ([_build_fence("json", lines, index, end + 1)], end + 1) if end < len(lines) else None
     if _DRAWING.fullmatch(line) or _PROTO.fullmatch(line):
-        end = _end(
+        end = _find_end(
             lines,
-            at,
-            lambda each: bool(each.strip()) and not each.startswith((" ", "\t", "}")) and not _PROTO.match(each),
+            index,
+            lambda text: bool(text.strip()) and not text.startswith((" ", "\t", "}")) and not _PROTO.match(text),
         )
-        return [_fence("mermaid" if _DRAWING.fullmatch(line) else "proto", lines, at, end)], end
+        return [_build_fence("mermaid" if _DRAWING.fullmatch(line) else "proto", lines, index, end)], end
     return None
 
 
-def _end(lines: list[str], at: int, ends: Callable[[str], bool]) -> int:
-    return next((number for number in range(at + 1, len(lines)) if ends(lines[number])), len(lines))
+def _find_end(lines: list[str], index: int, is_end: Callable[[str], bool]) -> int:
+    return next((number for number in range(index + 1, len(lines)) if is_end(lines[number])), len(lines))
 
 
-def _fence(language: str, lines: list[str], at: int, end: int) -> Fence:
-    return Fence(at + 1, language, "\n".join(lines[at:end]).strip())
+def _build_fence(language: str, lines: list[str], start: int, end: int) -> Fence:
+    return Fence(start + 1, language, "\n".join(lines[start:end]).strip())
 
 
-def _with_tabs(lines: list[str], at: int) -> tuple[list[Block], int]:
-    end = _end(lines, at, lambda each: "\t" not in each)
-    head, *rows = [tuple(cell.strip() for cell in line.split("\t")) for line in lines[at:end]]
-    return [Table(at + 1, head, tuple(enumerate(rows, at + 2)))], end
+def _read_tab_table(lines: list[str], index: int) -> tuple[list[Block], int]:
+    end = _find_end(lines, index, lambda line: "\t" not in line)
+    head, *rows = [tuple(cell.strip() for cell in line.split("\t")) for line in lines[index:end]]
+    return [Table(index + 1, head, tuple(enumerate(rows, index + 2)))], end
 
 
-def _with_spaces(lines: list[str], at: int, head: tuple[str, ...], row: re.Pattern[str]) -> tuple[list[Block], int]:
+def _read_space_table(
+    lines: list[str], index: int, head: tuple[str, ...], row: re.Pattern[str]
+) -> tuple[list[Block], int]:
     """Read rows up to an empty line. A row that cannot be split becomes text, which is reported as not understood."""
-    end = _end(lines, at, lambda each: not each.strip())
+    end = _find_end(lines, index, lambda text: not text.strip())
     rows, others = [], list[Block]()
-    for number in range(at + 1, end):
+    for number in range(index + 1, end):
         line = " ".join(lines[number].split())
-        if len(line) <= MAX_VALUE_LENGTH and (found := row.fullmatch(line)):
-            rows.append((number + 1, tuple(cell or "" for cell in found.groups())))
+        if len(line) <= MAX_VALUE_LENGTH and (match := row.fullmatch(line)):
+            rows.append((number + 1, tuple(cell or "" for cell in match.groups())))
         else:
             others.append(Text(number + 1, line))
-    return [Table(at + 1, head, tuple(rows), is_split_at_spaces=True), *others], end
+    return [Table(index + 1, head, tuple(rows), is_split_at_spaces=True), *others], end

@@ -5,11 +5,11 @@ from collections import Counter
 from collections.abc import Iterator
 from typing import Any
 
-from .base import Ledger, Path
-from .fitting import line, text_of
+from .base import ImportReport, Path
+from .fitting import as_text, to_line
 from .schemas import Schemas
 
-__all__ = ["Failures"]
+__all__ = ["ErrorResponses"]
 
 ACTIONS = {
     "401": "refresh_credentials_and_retry_once",
@@ -26,78 +26,90 @@ ACTIONS = {
 CODE_FIELDS = ("code", "errorCode", "error_code", "error")
 
 
-class Failures:
+class ErrorResponses:
     """The error responses of one file by status."""
 
-    def __init__(self, at: str, credential: dict[str, Any], schemas: Schemas, ledger: Ledger) -> None:
-        self.at = at
+    def __init__(self, pointer: str, credential: dict[str, Any], schemas: Schemas, report: ImportReport) -> None:
+        self.at = pointer
         self.credential = credential
         self.schemas = schemas
-        self.ledger = ledger
+        self.report = report
         self.failures: Counter[tuple[str, str]] = Counter()
-        self.failed_at: dict[str, Path] = {}
+        self.paths: dict[str, Path] = {}
         self.codes: dict[str, set[str]] = {}
-        self.patient: set[str] = set()
+        self.with_retry_after: set[str] = set()
         self.usual: Path = ()
 
     def add(self, status: str, response: dict[str, Any], path: Path) -> None:
         """Add an error response."""
-        self.failed_at.setdefault(status, path)
-        self.failures[status, line(response.get("description")) or ""] += 1
-        if any(text_of(each).lower() == "retry-after" for each in _dict(response.get("headers"))):
-            self.patient.add(status)
-        for media in list(_dict(response.get("content")).values())[:1]:
-            self.codes.setdefault(status, set()).update(self._codes(_dict(media)))
+        self.paths.setdefault(status, path)
+        self.failures[status, to_line(response.get("description")) or ""] += 1
+        if any(as_text(header).lower() == "retry-after" for header in _as_dict(response.get("headers"))):
+            self.with_retry_after.add(status)
+        for media in list(_as_dict(response.get("content")).values())[:1]:
+            self.codes.setdefault(status, set()).update(self._find_codes(_as_dict(media)))
 
-    def _codes(self, media: dict[str, Any]) -> Iterator[str]:
+    def _find_codes(self, media: dict[str, Any]) -> Iterator[str]:
         """Yield the provider's own error codes, from examples and from the values that the schema allows."""
-        examples = [media.get("example"), *(_dict(each).get("value") for each in _dict(media.get("examples")).values())]
-        schema = _dict(self.schemas.follow(media.get("schema"), ())[0]) if media.get("schema") else {}
-        examples += [schema.get("example"), *_list(schema.get("examples"))]
+        examples = [
+            media.get("example"),
+            *(_as_dict(entry).get("value") for entry in _as_dict(media.get("examples")).values()),
+        ]
+        schema = _as_dict(self.schemas.follow(media.get("schema"), ())[0]) if media.get("schema") else {}
+        examples += [schema.get("example"), *_as_list(schema.get("examples"))]
         for example in examples:
-            inner = _dict(_dict(example).get("error")) or _dict(example)
-            yield from (text for name in CODE_FIELDS if (text := _code(inner.get(name))))
-        properties = _dict(schema.get("properties"))
+            inner = _as_dict(_as_dict(example).get("error")) or _as_dict(example)
+            yield from (text for name in CODE_FIELDS if (text := _to_error_code(inner.get(name))))
+        properties = _as_dict(schema.get("properties"))
         for name in CODE_FIELDS:
-            allowed = _dict(properties.get(name))
-            choices = [allowed.get("const"), *_list(allowed.get("enum")), allowed.get("example")]
-            yield from (text for each in choices if (text := _code(each)))
+            allowed = _as_dict(properties.get(name))
+            choices = [allowed.get("const"), *_as_list(allowed.get("enum")), allowed.get("example")]
+            yield from (text for choice in choices if (text := _to_error_code(choice)))
 
     def rows(self) -> Iterator[dict[str, Any]]:
         """Yield the rows of the error table, with the usual action for each status."""
-        for status in sorted(self.failed_at):
-            meanings = [(count, text) for (each, text), count in self.failures.items() if each == status]
+        for status in sorted(self.paths):
+            meanings = [(count, text) for (code_status, text), count in self.failures.items() if code_status == status]
             target = f"{self.at}.errors[{status}]"
-            action = "back_off_retry_after" if status in self.patient and status[0] == "5" else self._action(status)
-            self.ledger.guessed(self.failed_at[status], target, f"{status}: the usual action for this status.")
+            action = (
+                "back_off_retry_after"
+                if status in self.with_retry_after and status[0] == "5"
+                else self._choose_action(status)
+            )
+            self.report.note_guessed(self.paths[status], target, f"{status}: the usual action for this status.")
             codes = self.codes.get(status, set())
             code = codes.pop() if len(codes) == 1 else None
-            yield {"status": status, "code": code, "action": action, "notes": self._notes(status, max(meanings)[1])}
+            yield {
+                "status": status,
+                "code": code,
+                "action": action,
+                "notes": self._build_notes(status, max(meanings)[1]),
+            }
         for status in ("4xx", "5xx"):
-            if self.usual and status not in self.failed_at:
+            if self.usual and status not in self.paths:
                 text = f"“default” covers every other failure: {status}, with the usual action."
-                self.ledger.guessed(self.usual, f"{self.at}.errors[{status}]", text)
-                yield {"status": status, "action": self._action(status)}
+                self.report.note_guessed(self.usual, f"{self.at}.errors[{status}]", text)
+                yield {"status": status, "action": self._choose_action(status)}
 
-    def _action(self, status: str) -> str:
+    def _choose_action(self, status: str) -> str:
         """Return the usual action. After a 401, only a token can be refreshed."""
         if status == "401" and self.credential.get("type") in ("api_key", "basic", "mtls", "none"):
             return "alert_and_stop"
         return ACTIONS.get(status) or ("fix_request" if status.startswith("4") else "retry_with_backoff")
 
-    def _notes(self, status: str, meaning: str) -> str | None:
-        patience = "Retry-After says how long to wait." if status in self.patient else ""
-        return line(f"{meaning.rstrip('.')}. {patience}" if meaning and patience else meaning or patience)
+    def _build_notes(self, status: str, meaning: str) -> str | None:
+        retry_note = "Retry-After says how long to wait." if status in self.with_retry_after else ""
+        return to_line(f"{meaning.rstrip('.')}. {retry_note}" if meaning and retry_note else meaning or retry_note)
 
 
-def _code(value: Any) -> str | None:
-    text = line(value, 100)
+def _to_error_code(value: Any) -> str | None:
+    text = to_line(value, 100)
     return text if text and re.fullmatch(r"[A-Z][A-Z0-9]+(?:_[A-Z0-9]+)*|[a-z]+(?:[_-][a-z0-9]+)+", text) else None
 
 
-def _dict(value: Any) -> dict[str, Any]:
+def _as_dict(value: Any) -> dict[str, Any]:
     return value if isinstance(value, dict) else {}
 
 
-def _list(value: Any) -> list[Any]:
+def _as_list(value: Any) -> list[Any]:
     return value if isinstance(value, list) else []

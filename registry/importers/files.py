@@ -5,11 +5,11 @@ from typing import NoReturn
 
 from ..record.findings import InvalidRecord, Problem
 
-__all__ = ["MAX_FILE_SIZE", "refuse", "text_in"]
+__all__ = ["MAX_FILE_SIZE", "decode_text", "refuse"]
 
 MAX_FILE_SIZE = 25_000_000
 """The maximum size in bytes, also of all files of one import together."""
-_MARKS = (
+_SIGNATURES = (
     (b"\x1f\x8b", "a gzip archive", "Unpack it, and choose the file inside."),
     (b"PK\x03\x04", "a zip archive, or an Office document, which is one", "Unpack it or save it as text."),
     (b"PK\x05\x06", "an empty zip archive", "Choose another file."),
@@ -28,7 +28,7 @@ _MARKS = (
 _UTF_16 = (codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE)
 
 
-def text_in(content: bytes) -> str:
+def decode_text(content: bytes) -> str:
     """Decode UTF-8, or UTF-16 with a byte order mark.
 
     Raises InvalidRecord with the type of the file if it is not text, or with the position of the invalid character.
@@ -42,18 +42,20 @@ def text_in(content: bytes) -> str:
     except UnicodeDecodeError as error:
         _refuse_kind(content)
         before = content[: error.start].decode("utf-8", "replace")
-        at = f"line {before.count(chr(10)) + 1}, column {len(before) - before.rfind(chr(10))}"
-        refuse(f"{at}: is not UTF-8 text", "Save the file as UTF-8.")
+        position = f"line {before.count(chr(10)) + 1}, column {len(before) - before.rfind(chr(10))}"
+        refuse(f"{position}: is not UTF-8 text", "Save the file as UTF-8.")
     if "\x00" in text:
         _refuse_kind(content)
-        at = f"line {text.count(chr(10), 0, text.index(chr(0))) + 1}"
-        refuse(f"{at}: contains null bytes, so it is not text", "Choose a text file; if it is one, save it as UTF-8.")
+        position = f"line {text.count(chr(10), 0, text.index(chr(0))) + 1}"
+        refuse(
+            f"{position}: contains null bytes, so it is not text", "Choose a text file; if it is one, save it as UTF-8."
+        )
     return text.replace("\r\n", "\n").replace("\r", "\n")
 
 
 def _refuse_kind(content: bytes) -> None:
-    for mark, kind, fix in _MARKS:
-        if content.startswith(mark):
+    for signature, kind, fix in _SIGNATURES:
+        if content.startswith(signature):
             refuse(f"is {kind}, not text", fix)
 
 

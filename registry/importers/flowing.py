@@ -6,52 +6,54 @@ from collections.abc import Iterable, Iterator
 from dataclasses import replace
 
 from .blocks import Block, Pair, Text
-from .headings import bare
-from .synonyms import labelled
-from .template import PAIRS, derived
+from .headings import parse_bare_heading
+from .synonyms import to_template_label
+from .template import PAIRS, ignore_value
 
-__all__ = ["flowing"]
+__all__ = ["join_continued_values"]
 
 PROSE = ("business purpose", "impact if down", "notes")
 """Labels whose values can have several lines."""
-_VALUES = frozenset(label for place in PAIRS.values() for label, (_, reads) in place.items() if reads is not derived)
+_VALUES = frozenset(
+    label for place in PAIRS.values() for label, (_, parser) in place.items() if parser is not ignore_value
+)
 _LABELS = sorted({label for place in PAIRS.values() for label in place}, key=len, reverse=True)
 _NEXT = re.compile(rf"(?<=\S)\s+(?=[A-Z])(?=(?i:{'|'.join(map(re.escape, _LABELS))}):\s)")
-_OF_ITS_OWN = re.compile(r"\*\*|successful response|\d{1,3}[.)]\s", re.IGNORECASE)
+_STANDALONE_LINE = re.compile(r"\*\*|successful response|\d{1,3}[.)]\s", re.IGNORECASE)
 
 
-def flowing(found: Iterable[Block]) -> Iterator[Block]:
+def join_continued_values(blocks: Iterable[Block]) -> Iterator[Block]:
     """Yield the blocks, with text added to the value of the label that it belongs to."""
-    held: Pair | None = None
-    for block in itertools.chain.from_iterable(map(_apart, found)):
-        if held is not None and isinstance(block, Text) and _belongs(block, held):
-            text = re.sub(r"^[-*•]\s+", "", block.text) if not held.value else block.text
-            between = "<br>" if held.value else ""
-            held = replace(held, value=f"{held.value}{between}{text}", more=(*held.more, block.line))
+    pending: Pair | None = None
+    for block in itertools.chain.from_iterable(map(_split_joined_pairs, blocks)):
+        if pending is not None and isinstance(block, Text) and _continues_value(block, pending):
+            text = re.sub(r"^[-*•]\s+", "", block.text) if not pending.value else block.text
+            separator = "<br>" if pending.value else ""
+            pending = replace(pending, value=f"{pending.value}{separator}{text}", more=(*pending.more, block.line))
             continue
-        if held is not None:
-            yield held
-        held = block if isinstance(block, Pair) and labelled(block.label) in _VALUES else None
-        if held is None:
+        if pending is not None:
+            yield pending
+        pending = block if isinstance(block, Pair) and to_template_label(block.label) in _VALUES else None
+        if pending is None:
             yield block
-    if held is not None:
-        yield held
+    if pending is not None:
+        yield pending
 
 
-def _apart(block: Block) -> Iterator[Block]:
+def _split_joined_pairs(block: Block) -> Iterator[Block]:
     """Split `Model: Eventual Acceptable lag: 60s`, which occurs in text copied from a web page, into two values."""
     if not isinstance(block, Pair) or not block.text or block.text.startswith(("-", "*", "•")):
         yield block
         return
     first, *others = _NEXT.split(block.value)
     yield replace(block, value=first) if others else block
-    for each in others:
-        label, _, value = each.partition(":")
+    for piece in others:
+        label, _, value = piece.partition(":")
         yield Pair(block.line, label, value.strip())
 
 
-def _belongs(block: Text, held: Pair) -> bool:
-    if _OF_ITS_OWN.match(block.text) or bare(block.line, block.text):
+def _continues_value(block: Text, pair: Pair) -> bool:
+    if _STANDALONE_LINE.match(block.text) or parse_bare_heading(block.line, block.text):
         return False
-    is_next = block.line == (held.more or (held.line,))[-1] + 1
-    return (is_next and (bool(held.more) or labelled(held.label) in PROSE)) or not held.value
+    is_next = block.line == (pair.more or (pair.line,))[-1] + 1
+    return (is_next and (bool(pair.more) or to_template_label(pair.label) in PROSE)) or not pair.value

@@ -11,9 +11,9 @@ from urllib.parse import unquote
 from ..record import characters
 from ..record.findings import InvalidRecord
 from . import archives
-from .files import refuse, text_in
+from .files import decode_text, refuse
 
-__all__ = ["Folder", "MainFile", "in_file", "stem"]
+__all__ = ["Folder", "MainFile", "get_stem", "in_file"]
 
 
 class Folder:
@@ -32,11 +32,11 @@ class Folder:
             self._by_name[posixpath.basename(path).casefold()].append(path)
 
     @classmethod
-    def of(cls, content: bytes, filename: str) -> "Folder":
+    def from_upload(cls, content: bytes, filename: str) -> "Folder":
         """Return the files of a zip archive, or else a folder with this one file."""
         if not archives.is_zip(content):
             return cls({archives.clean_path(filename): content})
-        files = archives.unpacked(content)
+        files = archives.unpack(content)
         if "[Content_Types].xml" in files or "META-INF/manifest.xml" in files:
             fix = "Save a document as Markdown. Import a sheet of systems and integrations under Systems → Import."
             refuse("is an Office document", fix)
@@ -51,14 +51,14 @@ class Folder:
                 self.files[path] = content
         return path in self.files
 
-    def namesake(self, path: str) -> str | None:
+    def find_by_name(self, path: str) -> str | None:
         """Return the only file with the same name. Files that are chosen together arrive without their folders."""
-        found = self._by_name.get(posixpath.basename(path).casefold(), [])
-        return found[0] if len(found) == 1 else None
+        paths = self._by_name.get(posixpath.basename(path).casefold(), [])
+        return paths[0] if len(paths) == 1 else None
 
     def text(self, path: str) -> str:
         with in_file(path):
-            return text_in(self.files[path])
+            return decode_text(self.files[path])
 
 
 @dataclass(slots=True)
@@ -75,13 +75,15 @@ class MainFile:
 
     def find(self, reference: str, origin: str, *, from_any_parent: bool = False) -> str | None:
         """Return the file that a reference in the file `origin` leads to."""
-        wanted = unicodedata.normalize("NFC", unquote(reference)).replace("\\", "/")
+        requested = unicodedata.normalize("NFC", unquote(reference)).replace("\\", "/")
         steps = origin.split("/")[:-1]
         depths = range(len(steps) + 1) if from_any_parent else [len(steps)]
-        paths = [] if "://" in wanted else [posixpath.normpath(posixpath.join(*steps[:n], wanted)) for n in depths]
-        if found := next(filter(self.folder.has, paths), None):
-            return found
-        namesake = self.folder.namesake(wanted)
+        paths = (
+            [] if "://" in requested else [posixpath.normpath(posixpath.join(*steps[:n], requested)) for n in depths]
+        )
+        if path := next(filter(self.folder.has, paths), None):
+            return path
+        namesake = self.folder.find_by_name(requested)
         if namesake is None or namesake == origin:
             return None
         self.guesses[reference] = namesake
@@ -93,7 +95,7 @@ class MainFile:
         return characters.remove_hidden(self.folder.text(path))
 
 
-def stem(path: str) -> str:
+def get_stem(path: str) -> str:
     return posixpath.splitext(posixpath.basename(path))[0]
 
 
@@ -102,5 +104,5 @@ def in_file(path: str) -> Iterator[None]:
     """Name the file in problems that have no place yet."""
     try:
         yield
-    except InvalidRecord as refused:
-        raise InvalidRecord([replace(each, path=each.path or path) for each in refused.problems]) from None
+    except InvalidRecord as error:
+        raise InvalidRecord([replace(problem, path=problem.path or path) for problem in error.problems]) from None

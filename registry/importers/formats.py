@@ -9,18 +9,18 @@ from typing import Any
 from ..record.findings import InvalidRecord, Problem
 from ..untrusted.json_text import has_too_many_brackets
 from .base import Importer
-from .source import is_json, without_comments
+from .source import is_json, strip_comments
 
-__all__ = ["importer_of", "unwrapped"]
+__all__ = ["detect_importer", "strip_code_fence"]
 
-HEAD = 20_000
+HEAD_LENGTH = 20_000
 _FENCE = re.compile(r"\s*(```+|~~~+)[^\n`]*\n")
 _KEY = re.compile(
     r"""([ \t]*)(?:"([^"\n]{1,200})"|'([^'\n]{1,200})'|([^\s"'#&*!|>%@`{\[,:][^:\n#]{0,200}?))[ \t]*:(?=\s|$)"""
 )
-_PASSED = re.compile(r"(?:\n++|[ \t]*+(?:#[^\n]*+)?\n|---[^\n]*+\n|%[^\n]*+\n)*+")
+_YAML_PREAMBLE = re.compile(r"(?:\n++|[ \t]*+(?:#[^\n]*+)?\n|---[^\n]*+\n|%[^\n]*+\n)*+")
 _ANY_KEY = re.compile(r"""["']?([$\w]{2,40})["']?\s*:""")
-OTHERS = (
+UNSUPPORTED_BY_NAMES = (
     (("protocol", "types"), "an Avro protocol", "Import one of its records by itself."),
     (
         ("apiVersion", "kind"),
@@ -29,7 +29,7 @@ OTHERS = (
     ),
 )
 """Common files that cannot be imported: the names that identify them, what they are, and what to do instead."""
-TEXTS = (
+UNSUPPORTED_BY_PATTERN = (
     (
         re.compile(r'\s*\{\s*(?:"data"\s*:\s*\{\s*)?"__schema"'),
         "the answer to a GraphQL introspection query",
@@ -44,35 +44,35 @@ TEXTS = (
 )
 
 
-def importer_of(text: str, filename: str, importers: Iterable[Importer]) -> Importer:
+def detect_importer(text: str, filename: str, importers: Iterable[Importer]) -> Importer:
     """Return the first importer that recognizes the text. Raises InvalidRecord, which names the type if known."""
-    names = names_in(text)
-    head = "\n".join(line for line in text[:HEAD].split("\n") if line.strip())
-    known = list(importers)
-    for each in known:
-        if each.accepts(filename, head) or any(names.issuperset(told) for told in each.names):
-            return each
-    raise InvalidRecord([_problem(text, names, known)])
+    names = find_top_level_names(text)
+    head = "\n".join(line for line in text[:HEAD_LENGTH].split("\n") if line.strip())
+    candidates = list(importers)
+    for importer in candidates:
+        if importer.accepts(filename, head) or any(names.issuperset(group) for group in importer.names):
+            return importer
+    raise InvalidRecord([_describe_unsupported(text, names, candidates)])
 
 
-def names_in(text: str) -> frozenset[str]:
+def find_top_level_names(text: str) -> frozenset[str]:
     """Return the top-level names of JSON or YAML.
 
     For a list, these are the names in its first item. For invalid JSON, they are all names near the start.
     """
     if not is_json(text):
-        return frozenset(_yaml_names(text))
-    for change in () if has_too_many_brackets(text) else (str, without_comments):
+        return frozenset(_find_yaml_names(text))
+    for preprocess in () if has_too_many_brackets(text) else (str, strip_comments):
         with suppress(ValueError, RecursionError):
-            value: Any = json.loads(change(text))
+            value: Any = json.loads(preprocess(text))
             first = value[0] if isinstance(value, list) and value else value
             return frozenset(first if isinstance(first, dict) else ())
-    return frozenset(_ANY_KEY.findall(text[:HEAD]))
+    return frozenset(_ANY_KEY.findall(text[:HEAD_LENGTH]))
 
 
-def _yaml_names(text: str) -> Iterable[str]:
+def _find_yaml_names(text: str) -> Iterable[str]:
     """Return the names with the same indentation as the first one, if the text starts with a name."""
-    start = _PASSED.match(text)
+    start = _YAML_PREAMBLE.match(text)
     first = _KEY.match(text, start.end() if start else 0)
     if first is None:
         return
@@ -81,13 +81,13 @@ def _yaml_names(text: str) -> Iterable[str]:
         if (
             len(line) > indent
             and not line[indent].isspace()
-            and (found := _KEY.match(line))
-            and len(found[1]) == indent
+            and (match := _KEY.match(line))
+            and len(match[1]) == indent
         ):
-            yield found[2] or found[3] or found[4]
+            yield match[2] or match[3] or match[4]
 
 
-def unwrapped(text: str) -> str:
+def strip_code_fence(text: str) -> str:
     """Remove the ``` lines that chats and wikis put around code. Line numbers stay the same."""
     opening = _FENCE.match(text)
     if opening is None:
@@ -98,15 +98,15 @@ def unwrapped(text: str) -> str:
     return text
 
 
-def _problem(text: str, names: frozenset[str], known: list[Importer]) -> Problem:
+def _describe_unsupported(text: str, names: frozenset[str], importers: list[Importer]) -> Problem:
     """Describe what the text is instead, and what to do."""
-    told = [(what, fix) for together, what, fix in OTHERS if names.issuperset(together)]
-    told += [(what, fix) for pattern, what, fix in TEXTS if pattern.match(text)]
-    for what, fix in told:
+    matches = [(what, fix) for group, what, fix in UNSUPPORTED_BY_NAMES if names.issuperset(group)]
+    matches += [(what, fix) for pattern, what, fix in UNSUPPORTED_BY_PATTERN if pattern.match(text)]
+    for what, fix in matches:
         return Problem("", f"line 1, column 1: is {what}", fix)
     if fence := re.search(r"^[ \t]*(?:```|~~~)", text, re.MULTILINE):
-        at = text.count("\n", 0, fence.start()) + 1
-        message = f"line {at}, column 1: code begins here between ``` lines, with other text around it"
+        line_number = text.count("\n", 0, fence.start()) + 1
+        message = f"line {line_number}, column 1: code begins here between ``` lines, with other text around it"
         return Problem("", message, "Paste only the text between the two ``` lines.")
-    labels = ", ".join(each.label for each in known)
+    labels = ", ".join(importer.label for importer in importers)
     return Problem("", "line 1, column 1: is not a supported format", f"Choose one of: {labels}.")

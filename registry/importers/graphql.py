@@ -7,10 +7,10 @@ from graphql.language import DocumentNode, Node, TypeDefinitionNode
 
 from ..definitions import graphql
 from ..definitions.flaws import ParseError
-from .base import Imported, Importer, ImportOptions, Ledger, Path
+from .base import Importer, ImportOptions, ImportReport, ImportResult, Path
 from .files import refuse
-from .fitting import kebab, line, unique
-from .reference.graphql import entries
+from .fitting import make_unique, to_kebab_case, to_line
+from .reference.graphql import iter_entries
 
 __all__ = ["GRAPHQL", "read"]
 
@@ -18,92 +18,100 @@ EXTENSIONS = (".graphql", ".graphqls", ".gql")
 _IMPORT = re.compile(r"""\s*#\s*import\b[^"']*["']([^"']+\.\w+)["']""")
 
 
-def read(text: str, asked: ImportOptions) -> Imported:
+def read(text: str, options: ImportOptions) -> ImportResult:
     """Read a GraphQL document. Raises InvalidRecord with line and column for anything else."""
-    files = _with_others(text, asked)
+    files = _collect_files(text, options)
     if len(files) > 1:
-        for path, each in files.items():
-            _parsed(each, path)
+        for path, file_text in files.items():
+            _parse(file_text, path)
         text = "\n".join(files.values())
-    document = _parsed(text, "")
-    ledger = _ledger(files)
-    at = "contracts[graphql-api]"
-    ledger.took((1, "file"), f"{at}.definition.graphql", "The whole source is kept as it is.")
-    operations = list(_operations(document, ledger, at))
-    _leave_unknown_types(document, ledger)
+    document = _parse(text, "")
+    report = _build_report(files)
+    pointer = "contracts[graphql-api]"
+    report.note_taken((1, "file"), f"{pointer}.definition.graphql", "The whole source is kept as it is.")
+    operations = list(_read_operations(document, report, pointer))
+    _report_unknown_types(document, report)
     if not operations:
-        ledger.left((1, "file"), "This file has no query, mutation or subscription: enter the operations yourself.", at)
+        report.left(
+            (1, "file"), "This file has no query, mutation or subscription: enter the operations yourself.", pointer
+        )
     contract = {
         "name": "graphql-api",
         "protocol": "graphql",
         "definition": {"graphql": text.strip()},
         "operations": operations,
     }
-    return ledger.imported(
-        "graphql", {"overview": {"type": "synchronous"}, "contracts": [contract]}, reference=lambda: entries(document)
+    return report.finish(
+        "graphql",
+        {"overview": {"type": "synchronous"}, "contracts": [contract]},
+        reference=lambda: iter_entries(document),
     )
 
 
-def _parsed(text: str, path: str) -> DocumentNode:
+def _parse(text: str, path: str) -> DocumentNode:
     try:
         return graphql.parse_document(text)
-    except ParseError as flawed:
-        refuse(str(flawed), flawed.problem.fix, path)
+    except ParseError as error:
+        refuse(str(error), error.problem.fix, path)
 
 
-def _with_others(text: str, asked: ImportOptions) -> dict[str, str]:
+def _collect_files(text: str, options: ImportOptions) -> dict[str, str]:
     """Return the text and the files that `#import` names. Unless a main file is chosen, a folder is one schema."""
-    main = asked.file
+    main = options.file
     if main is None:
         return {"": text}
-    others = [] if asked.main else sorted(each for each in main.folder.files if each.lower().endswith(EXTENSIONS))
+    others = [] if options.main else sorted(name for name in main.folder.files if name.lower().endswith(EXTENSIONS))
     files = {main.path: text} | {path: main.text(path) for path in others if path != main.path}
-    waiting = list(files)
-    while waiting:
-        origin = waiting.pop()
-        for number, written in enumerate(files[origin].split("\n"), 1):
-            if (found := _IMPORT.match(written)) is None:
+    pending = list(files)
+    while pending:
+        origin = pending.pop()
+        for number, line_text in enumerate(files[origin].split("\n"), 1):
+            if (match := _IMPORT.match(line_text)) is None:
                 continue
-            if (path := main.find(found[1], origin)) is None:
-                main.missing.append((origin, number, found[1]))
+            if (path := main.find(match[1], origin)) is None:
+                main.missing.append((origin, number, match[1]))
             elif path not in files:
                 files[path] = main.text(path)
-                waiting.append(path)
+                pending.append(path)
     return files if len(files) > 1 else {"": text}
 
 
-def _ledger(files: dict[str, str]) -> Ledger:
+def _build_report(files: dict[str, str]) -> ImportReport:
     """Return a ledger that converts lines of the joined text to those of each file."""
     places = [(path, number + 1) for path, text in files.items() for number in range(text.count("\n") + 1)]
-    joined = Ledger.by_line()
+    joined = ImportReport.by_line()
 
-    def place(path: Path) -> tuple[str, int | None]:
+    def locate(path: Path) -> tuple[str, int | None]:
         number = joined.line_at(path)
         return places[number - 1] if number and number <= len(places) else ("", number)
 
-    return Ledger(lambda path: place(path)[1], joined.shown, lambda path: place(path)[0])
+    return ImportReport(lambda path: locate(path)[1], joined.shown, lambda path: locate(path)[0])
 
 
-def _operations(document: DocumentNode, ledger: Ledger, at: str) -> Iterator[dict[str, str | None]]:
-    taken: set[str] = set()
-    for each in graphql.iter_operations(document):
-        name = unique(kebab(each.name) or each.kind, taken)
-        shown = line(f"{each.kind} {graphql.format_signature(each)}") or each.kind
-        ledger.took((each.at.line, each.kind, each.name), f"{at}.operations[{name}]", shown)
-        yield {"name": name, "summary": line(each.doc) or shown}
+def _read_operations(document: DocumentNode, report: ImportReport, pointer: str) -> Iterator[dict[str, str | None]]:
+    used_names: set[str] = set()
+    for operation in graphql.iter_operations(document):
+        name = make_unique(to_kebab_case(operation.name) or operation.kind, used_names)
+        signature = to_line(f"{operation.kind} {graphql.format_signature(operation)}") or operation.kind
+        report.note_taken(
+            (operation.at.line, operation.kind, operation.name), f"{pointer}.operations[{name}]", signature
+        )
+        yield {"name": name, "summary": to_line(operation.doc) or signature}
 
 
-def _leave_unknown_types(document: DocumentNode, ledger: Ledger) -> None:
-    declared = {each.name.value for each in document.definitions if isinstance(each, TypeDefinitionNode)}
-    for each in document.definitions:
-        for field in getattr(each, "fields", None) or ():
+def _report_unknown_types(document: DocumentNode, report: ImportReport) -> None:
+    declared = {node.name.value for node in document.definitions if isinstance(node, TypeDefinitionNode)}
+    for node in document.definitions:
+        for field in getattr(node, "fields", None) or ():
             types = [field.type, *(argument.type for argument in getattr(field, "arguments", None) or ())]
             for name in map(graphql.get_type_name, types):
                 if name not in graphql.BUILT_IN | declared:
-                    ledger.left(_path(field, field.name.value), f"The type {name[:100]} is not declared in this file.")
+                    report.left(
+                        _build_path(field, field.name.value), f"The type {name[:100]} is not declared in this file."
+                    )
 
 
-def _path(node: Node, *names: str) -> Path:
+def _build_path(node: Node, *names: str) -> Path:
     return (node.loc.start_token.line if node.loc else 1, *names)
 
 

@@ -5,7 +5,7 @@ from collections.abc import Iterable
 
 from .blocks import Heading
 
-__all__ = ["PLACES", "bare", "place_of", "placed_by_number", "words"]
+__all__ = ["PLACES", "find_place", "normalize_label", "parse_bare_heading", "place_by_number"]
 
 PLACES = {
     r"(?:integration )?overview": "overview",
@@ -68,37 +68,37 @@ PARTS = (
     "approval",
 )
 """Headings without a number that may be a plain line of text in a copied page."""
-NAMED = r"(?:integration|event|request contract)\s*:\s*\S"
-_PLAIN = re.compile(r"(\d(?:\.\d{1,2})?)(?:\\?[.)])?\s+(\S.{0,200})")
+NAMED_HEADING = r"(?:integration|event|request contract)\s*:\s*\S"
+_NUMBERED_LINE = re.compile(r"(\d(?:\.\d{1,2})?)(?:\\?[.)])?\s+(\S.{0,200})")
 
 
-def words(text: str) -> str:
+def normalize_label(text: str) -> str:
     """Normalize a label or title: lower case, without differences between editors."""
     return re.sub(r"\s*/\s*", "/", " ".join(text.lower().split())).rstrip(": ")
 
 
-def place_of(title: str) -> str | None:
+def find_place(title: str) -> str | None:
     """Return the part of the record that a heading starts, by its text."""
-    plain = words(title[:300])
-    return next((place for start, place in PLACES.items() if re.match(start, plain)), None)
+    normalized = normalize_label(title[:300])
+    return next((place for start, place in PLACES.items() if re.match(start, normalized)), None)
 
 
-def placed_by_number(headings: Iterable[Heading]) -> dict[int, str]:
+def place_by_number(headings: Iterable[Heading]) -> dict[int, str]:
     """Return the parts of reworded headings by line, or nothing if the document numbers its sections differently."""
-    found: dict[int, str] = {}
-    for each in headings:
-        expected, known = NUMBERS.get(each.number), place_of(each.title)
-        if expected and known and known != expected:
+    places: dict[int, str] = {}
+    for heading in headings:
+        expected, by_title = NUMBERS.get(heading.number), find_place(heading.title)
+        if expected and by_title and by_title != expected:
             return {}
-        if expected and not known:
-            found[each.line] = expected
-    return found
+        if expected and not by_title:
+            places[heading.line] = expected
+    return places
 
 
-def bare(line: int, text: str) -> Heading | None:
+def parse_bare_heading(line: int, text: str) -> Heading | None:
     """Recognize `4.2 Topics / Queues` or `Retry Policy` without the `#`, as in text copied from a browser."""
-    found = _PLAIN.fullmatch(text)
-    if found and (place_of(found[2]) or re.match(NAMED, words(found[2]))):
-        return Heading(line, 1 + len(found[1].split(".")), found[1], found[2])
-    known = words(text) in (*PARTS, "integration design document", "integration design")
-    return Heading(line, 4, "", text) if known else None
+    match = _NUMBERED_LINE.fullmatch(text)
+    if match and (find_place(match[2]) or re.match(NAMED_HEADING, normalize_label(match[2]))):
+        return Heading(line, 1 + len(match[1].split(".")), match[1], match[2])
+    is_known = normalize_label(text) in (*PARTS, "integration design document", "integration design")
+    return Heading(line, 4, "", text) if is_known else None

@@ -8,7 +8,7 @@ from .base import Path
 __all__ = ["JsonLines"]
 
 MAX_MEMBERS = 200_000
-_BETWEEN = re.compile(r"[\s,:]*")
+_SEPARATORS = re.compile(r"[\s,:]*")
 # Discarding objects at once keeps skipped values from taking memory.
 _DECODER = json.JSONDecoder(object_pairs_hook=len)
 Member = tuple[int, int, int]
@@ -22,27 +22,27 @@ class JsonLines:
 
     def get(self, path: Path) -> int | None:
         """Return the line of a location, or None if it doesn't exist."""
-        position = self._next(0)
-        found: Member | None = (1, self._text.count("\n", 0, position) + 1, position)
+        position = self._skip_separators(0)
+        member: Member | None = (1, self._text.count("\n", 0, position) + 1, position)
         for step in path:
-            found = found and self._inside(*found[1:]).get(step)
-        return found[0] if found else None
+            member = member and self._scan_members(*member[1:]).get(step)
+        return member[0] if member else None
 
-    def _inside(self, line: int, start: int) -> dict[str | int, Member]:
+    def _scan_members(self, line: int, start: int) -> dict[str | int, Member]:
         text = self._text
         if start in self._members or text[start] not in "[{":
             return self._members.get(start, {})
         members = self._members[start] = {}
-        counted, position = start, self._next(start + 1)
+        counted_to, position = start, self._skip_separators(start + 1)
         while text[position] not in "]}" and len(members) < MAX_MEMBERS:
-            line += text.count("\n", counted, position)
-            counted = position
+            line += text.count("\n", counted_to, position)
+            counted_to = position
             key, end = _DECODER.raw_decode(text, position) if text[start] == "{" else (len(members), position)
-            value = self._next(end)
+            value = self._skip_separators(end)
             members[key] = (line, line + text.count("\n", position, value), value)
-            position = self._next(_DECODER.raw_decode(text, value)[1])
+            position = self._skip_separators(_DECODER.raw_decode(text, value)[1])
         return members
 
-    def _next(self, position: int) -> int:
-        found = _BETWEEN.match(self._text, position)
-        return found.end() if found else position
+    def _skip_separators(self, position: int) -> int:
+        match = _SEPARATORS.match(self._text, position)
+        return match.end() if match else position

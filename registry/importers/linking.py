@@ -5,27 +5,27 @@ from collections import deque
 from collections.abc import Iterator
 from typing import Any
 
-from .base import OTHER_FILE, Path, pointer
+from .base import OTHER_FILE, Path, to_json_pointer
 from .files import refuse
-from .folders import MainFile, in_file, stem
+from .folders import MainFile, get_stem, in_file
 from .source import Source, read_source
 
-__all__ = ["linked_source"]
+__all__ = ["read_linked_source"]
 
 PLAIN_TEXT = (".md", ".markdown", ".txt", ".html", ".xml", ".xsd", ".proto", ".graphql", ".csv")
 _NOT_LOCAL = re.compile(r"""\$ref(?!["']?\s*:\s*["']#)""")
 CODE_SAMPLES = ("x-codeSamples", "x-code-samples")
 
 
-def linked_source(text: str, main: MainFile | None) -> Source:
+def read_linked_source(text: str, main: MainFile | None) -> Source:
     """Parse `text` and the files that it refers to. Raises InvalidRecord for a broken file or a cycle."""
     source = read_source(text)
     if main is not None and _NOT_LOCAL.search(text):
-        _Linking(source, main).link()
+        _Linker(source, main).link()
     return source
 
 
-class _Linking:
+class _Linker:
     def __init__(self, source: Source, main: MainFile) -> None:
         self.source = source
         self.main = main
@@ -35,7 +35,7 @@ class _Linking:
     def link(self) -> None:
         while self.waiting:
             file, root, value = self.waiting.popleft()
-            for path, holder in _holders(value, root):
+            for path, holder in _iter_holders(value, root):
                 self.rewrite(file, path, holder)
         self.refuse_cycles()
         if isinstance(self.source.value, dict):
@@ -45,34 +45,34 @@ class _Linking:
                     self.include(self.source.value[section], (section,))
 
     def rewrite(self, file: str, path: Path, holder: dict[str, Any]) -> None:
-        if isinstance(written := holder.get("$ref"), str):
-            holder["$ref"] = self.local(written, file, path)
-            if not written.startswith("#"):
+        if isinstance(reference := holder.get("$ref"), str):
+            holder["$ref"] = self.to_local_reference(reference, file, path)
+            if not reference.startswith("#"):
                 self.crossings.append((path, holder))
         if path[-1:] == ("discriminator",) and isinstance(mapping := holder.get("mapping"), dict):
             for name, target in mapping.items():
                 if isinstance(target, str) and ("/" in target or target.endswith((".yaml", ".yml", ".json"))):
-                    mapping[name] = self.local(target, file, path)
+                    mapping[name] = self.to_local_reference(target, file, path)
 
-    def local(self, reference: str, file: str, path: Path) -> str:
+    def to_local_reference(self, reference: str, file: str, path: Path) -> str:
         """Return the reference as `Source.resolve` reads it, or unchanged if its file is missing."""
         address, _, fragment = reference.partition("#")
         target = self.main.find(address, file) if address else file
         if target is None:
             if ":" not in address:
-                self.main.missing.append((file, self.source.line_at((*path, "$ref")), address))
+                self.main.missing.append((file, self.source.get_line((*path, "$ref")), address))
             return reference
         if target == self.main.path:
             return f"#{fragment}"
         # Schemas and messages are named after the last step of their location.
-        root = (OTHER_FILE, target, stem(target))
+        root = (OTHER_FILE, target, get_stem(target))
         if target not in self.source.others:
-            self.source.others[target] = other = self.parsed(target, path)
+            self.source.others[target] = other = self.parse_file(target, path)
             self.waiting.append((target, root, other.value))
         inside = fragment if fragment[:1] in ("", "/") else f"/{fragment}"
-        return f"#{pointer(root).replace('%', '%25')}{inside.rstrip('/')}"
+        return f"#{to_json_pointer(root).replace('%', '%25')}{inside.rstrip('/')}"
 
-    def parsed(self, file: str, path: Path) -> Source:
+    def parse_file(self, file: str, path: Path) -> Source:
         text = self.main.text(file)
         is_sample = any(step in CODE_SAMPLES for step in path) and path[-1] == "source"
         if is_sample or file.lower().endswith(PLAIN_TEXT):
@@ -82,41 +82,43 @@ class _Linking:
 
     def refuse_cycles(self) -> None:
         """Refuse references that only lead to each other. A schema may contain itself."""
-        sound: set[Path] = set()
+        acyclic: set[Path] = set()
         for start, holder in self.crossings:
             trail: dict[Path, None] = {}
-            found: tuple[Any, Path] | None = (holder, start)
-            while found and found[1] not in sound and (reference := _reference(found[0])):
-                if found[1] in trail:
-                    files = [self.source.file_at(each) or self.main.path for each in (*trail, found[1])]
-                    line = self.source.line_at((*start, "$ref")) or 1
+            node: tuple[Any, Path] | None = (holder, start)
+            while node and node[1] not in acyclic and (reference := _get_reference(node[0])):
+                if node[1] in trail:
+                    files = [self.source.get_file(path) or self.main.path for path in (*trail, node[1])]
+                    line = self.source.get_line((*start, "$ref")) or 1
                     message = f"line {line}: $ref leads in a circle: {' → '.join(files[-10:])}"
                     refuse(message, "Replace one of these references with the content.", files[0])
-                trail[found[1]] = None
-                found = self.source.resolve(reference)
-            sound.update(trail)
+                trail[node[1]] = None
+                node = self.source.resolve(reference)
+            acyclic.update(trail)
 
     def include(self, holder: dict[str, Any], path: Path) -> None:
         """Insert whole sections, as in `paths: {$ref: paths.yaml}`, which bundlers accept."""
         for name, value in holder.items():
-            target, at = self.source.followed(value, ())
-            if at[:1] == (OTHER_FILE,):
-                beside = {field: each for field, each in value.items() if field != "$ref"}
-                holder[name] = target | beside if isinstance(target, dict) else target
-                self.source.moved[*path, name] = at
+            target, target_path = self.source.follow_with_path(value, ())
+            if target_path[:1] == (OTHER_FILE,):
+                siblings = {field: sibling for field, sibling in value.items() if field != "$ref"}
+                holder[name] = target | siblings if isinstance(target, dict) else target
+                self.source.moved[*path, name] = target_path
 
 
-def _reference(value: Any) -> str:
-    found = value.get("$ref") if isinstance(value, dict) else None
-    return found if isinstance(found, str) else ""
+def _get_reference(value: Any) -> str:
+    reference = value.get("$ref") if isinstance(value, dict) else None
+    return reference if isinstance(reference, str) else ""
 
 
-def _holders(value: Any, root: Path) -> Iterator[tuple[Path, dict[str, Any]]]:
+def _iter_holders(value: Any, root: Path) -> Iterator[tuple[Path, dict[str, Any]]]:
     """Yield the mappings that may contain references, in the order of the file."""
-    waiting = [(root, value)] if isinstance(value, dict | list) else []
-    while waiting:
-        path, here = waiting.pop()
-        if isinstance(here, dict) and ("$ref" in here or "mapping" in here):
-            yield path, here
-        inside = here.items() if isinstance(here, dict) else enumerate(here)
-        waiting += reversed([((*path, step), each) for step, each in inside if each and isinstance(each, dict | list)])
+    stack = [(root, value)] if isinstance(value, dict | list) else []
+    while stack:
+        path, node = stack.pop()
+        if isinstance(node, dict) and ("$ref" in node or "mapping" in node):
+            yield path, node
+        children = node.items() if isinstance(node, dict) else enumerate(node)
+        stack += reversed(
+            [((*path, step), child) for step, child in children if child and isinstance(child, dict | list)]
+        )

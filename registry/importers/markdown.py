@@ -9,18 +9,29 @@ from typing import Any
 from ..quantities import UnclearQuantity
 from ..record import pointers
 from ..record.findings import InvalidRecord, Problem
-from .base import Imported, Importer, ImportOptions
-from .blocks import Block, Fence, Heading, Pair, Table, Text, blocks, listed, plain
-from .copied import copied
-from .filling import NOTHING, PLACEHOLDER, Filling
-from .flowing import flowing
-from .headings import bare, place_of, placed_by_number
-from .measures import in_window, with_unit
-from .parsed_values import Stated
-from .phrases import CHOICES, name
-from .settings import setting
-from .synonyms import columns_of, labelled
-from .template import LIMIT_ACTIONS, LIMIT_WINDOWS, PAIRS, REQUIRED, ROWS, TABLES, Values, apart, derived, option
+from .base import Importer, ImportOptions, ImportResult
+from .blocks import Block, Fence, Heading, Pair, Table, Text, split_blocks, split_list, strip_markdown
+from .copied import find_copied_blocks
+from .filling import NOTHING, PLACEHOLDER, DocumentBuilder
+from .flowing import join_continued_values
+from .headings import find_place, parse_bare_heading, place_by_number
+from .measures import append_unit, build_window_parser
+from .parsed_values import ExplicitItem
+from .phrases import CHOICES, parse_name
+from .settings import parse_setting
+from .synonyms import to_template_columns, to_template_label
+from .template import (
+    LIMIT_ACTIONS,
+    LIMIT_WINDOWS,
+    PAIRS,
+    REQUIRED,
+    ROWS,
+    TABLES,
+    Values,
+    choice_parser,
+    ignore_value,
+    split_row,
+)
 
 __all__ = ["MARKDOWN"]
 
@@ -40,22 +51,22 @@ NODES = {
 }
 
 
-def read(text: str, asked: ImportOptions) -> Imported:
+def read(text: str, options: ImportOptions) -> ImportResult:
     """Read a design document. Raises InvalidRecord if it has none of the template's headings."""
     if len(text) > MAX_LENGTH or text.count("\n") > MAX_LINES:
         message = f"line 1, column 1: is longer than {MAX_LENGTH:,} characters or {MAX_LINES:,} lines"
         raise InvalidRecord([Problem("", message, "Import the document of one integration.")])
-    found = list(itertools.islice(blocks(re.sub("\r\n?", "\n", text), copied), MAX_BLOCKS + 1))
-    if len(found) > MAX_BLOCKS:
-        message = f"line {found[-1].line}, column 1: more than {MAX_BLOCKS:,} headings, values and paragraphs"
+    all_blocks = list(itertools.islice(split_blocks(re.sub("\r\n?", "\n", text), find_copied_blocks), MAX_BLOCKS + 1))
+    if len(all_blocks) > MAX_BLOCKS:
+        message = f"line {all_blocks[-1].line}, column 1: more than {MAX_BLOCKS:,} headings, values and paragraphs"
         raise InvalidRecord([Problem("", message, "Import the document of one integration.")])
-    reading = _Reading(placed_by_number(each for each in found if isinstance(each, Heading)))
-    for block in flowing(found):
-        reading.take(block)
-    return reading.imported()
+    reader = _MarkdownReader(place_by_number(block for block in all_blocks if isinstance(block, Heading)))
+    for block in join_continued_values(all_blocks):
+        reader.read_block(block)
+    return reader.finish()
 
 
-class _Reading(Filling):
+class _MarkdownReader(DocumentBuilder):
     def __init__(self, reworded: Mapping[int, str]) -> None:
         super().__init__()
         self.reworded = reworded
@@ -64,43 +75,49 @@ class _Reading(Filling):
         self.scenario: str | None = None
         self.caption = ""
 
-    def imported(self) -> Imported:
+    def finish(self) -> ImportResult:
         if not self.known:
             message = "line 1, column 1: has none of the headings of an Integration Design Document"
             raise InvalidRecord([Problem("", message, "Keep headings such as “## 3. Service Contracts”.")])
         for contract in self.document.get("contracts", []):
-            _settle_waits(contract.get("policy", {}).get("retry", {}))
-        imported = self.ledger.imported("markdown", _without_nothing(self.document))
+            _resolve_delays(contract.get("policy", {}).get("retry", {}))
+        imported = self.report.finish("markdown", _drop_empty(self.document))
         return replace(imported, questions=tuple(dict.fromkeys(self.questions)))
 
-    def take(self, block: Block) -> None:
+    def read_block(self, block: Block) -> None:
         match block:
             case Heading():
-                self.take_heading(block)
+                self.read_heading(block)
             case Pair():
-                self.take_pair(block)
+                self.read_pair(block)
             case Table():
-                self.take_table(block)
+                self.read_table(block)
             case Fence():
-                self.take_fence(block)
+                self.read_fence(block)
             case Text():
-                self.take_text(block)
+                self.read_text(block)
 
     # Headings
 
-    def take_heading(self, block: Heading) -> None:
+    def read_heading(self, block: Heading) -> None:
         title, self.heading = block.title, f"{block.number} {block.title}".strip()
-        self.caption, place = "", place_of(block.title)
-        if named := re.fullmatch(
+        self.caption, place = "", find_place(block.title)
+        if match := re.fullmatch(
             r"(Integration|Request Contract|Event|Different in)(?:\s*:\s*|\s+|$)(.*)", title, re.DOTALL | re.IGNORECASE
         ):
-            if self._named(block, named[1].capitalize().replace("contract", "Contract"), named[2]):
+            if self._read_named_heading(block, match[1].capitalize().replace("contract", "Contract"), match[2]):
                 return
-        if place is None and re.fullmatch(r"3\.\d+", block.number) and self._named(block, "Integration", title):
+        if (
+            place is None
+            and re.fullmatch(r"3\.\d+", block.number)
+            and self._read_named_heading(block, "Integration", title)
+        ):
             return
         if place is None and (place := self.reworded.get(block.line)):
-            self.ledger.guessed(
-                (block.line, self.heading), "", f"{plain(title)[:100]} is section {block.number} of the template."
+            self.report.note_guessed(
+                (block.line, self.heading),
+                "",
+                f"{strip_markdown(title)[:100]} is section {block.number} of the template.",
             )
         if place is None:
             self.left(block.line, f"Not a heading of the template: {title}")
@@ -108,21 +125,21 @@ class _Reading(Filling):
             return
         self.place = place
         self.known += block.level > 1 or place != "cover"
-        self.took(block.line, "", f"Section {title[:100]}")
+        self.note_taken(block.line, "", f"Section {title[:100]}")
 
-    def _named(self, block: Heading, kind: str, written: str) -> bool:
+    def _read_named_heading(self, block: Heading, kind: str, raw: str) -> bool:
         """Handle headings that contain the name of the item they start."""
-        text = None if NOTHING.fullmatch(written) or PLACEHOLDER.search(written) else plain(written)
-        item: Values = Stated() if written and NOTHING.fullmatch(written) else {}
+        text = None if NOTHING.fullmatch(raw) or PLACEHOLDER.search(raw) else strip_markdown(raw)
+        item: Values = ExplicitItem() if raw and NOTHING.fullmatch(raw) else {}
         match kind:
             case "Integration" if block.number.startswith("3.") or self.place == "contracts":
-                self.contract = self.add("contracts", item, name(text))
+                self.contract = self.add("contracts", item, parse_name(text))
                 self.policy = self.contract.setdefault("policy", {})
                 self.operation, self.place = {}, "contract"
             case "Request Contract" if self.contract:
-                self.begin_operation(item, name(text))
+                self.begin_operation(item, parse_name(text))
             case "Different in" if self.contract:
-                item["environment"] = name(text)
+                item["environment"] = parse_name(text)
                 self.contract.setdefault("policy", {}).setdefault("environments", []).append(item)
                 self.policy, self.place = item, "different"
             case "Event" if ":" in block.title:
@@ -131,46 +148,46 @@ class _Reading(Filling):
             case _:
                 return False
         self.known += 1
-        if PLACEHOLDER.search(written):
-            self.left(block.line, f"{kind} still has a placeholder: {plain(written)}")
+        if PLACEHOLDER.search(raw):
+            self.left(block.line, f"{kind} still has a placeholder: {strip_markdown(raw)}")
         else:
-            self.took(block.line, self.target(), block.title[:200])
+            self.note_taken(block.line, self.target(), block.title[:200])
         return True
 
     # Values
 
-    def take_pair(self, block: Pair) -> None:
-        shown = labelled(block.label)
+    def read_pair(self, block: Pair) -> None:
+        label = to_template_label(block.label)
         place = (
             "operation"
-            if self.place in ("contract", "authentication", "base urls") and shown == "endpoint"
+            if self.place in ("contract", "authentication", "base urls") and label == "endpoint"
             else self.place
         )
         if place == "operation" and self.place != "operation" and self.contract:
             self.begin_operation({})
-        known = PAIRS.get(place, {}).get(shown)
+        rule = PAIRS.get(place, {}).get(label)
         if not block.value and self._begins_response(block.line, block.label):
             return
-        if self._scenarios_pair(block, shown) or self._headers_pair(block, shown):
+        if self._read_scenarios_pair(block, label) or self._read_headers_pair(block, label):
             return
-        if self.place == "events" and shown == "event" and block.value:
-            self.take_heading(Heading(block.line, 4, "", f"Event: {block.value}"))
+        if self.place == "events" and label == "event" and block.value:
+            self.read_heading(Heading(block.line, 4, "", f"Event: {block.value}"))
             return
-        if self.caption == "headers" and not known and block.value and self.operation:
-            self.take_fence(Fence(block.line - 1, "", f"{block.label}: {block.value}"))
+        if self.caption == "headers" and not rule and block.value and self.operation:
+            self.read_fence(Fence(block.line - 1, "", f"{block.label}: {block.value}"))
             self.caption = "headers"
             return
-        if known and (block.value or known[1] is derived):
-            self.fill(block.line, block.label, block.value or "—", *known)
+        if rule and (block.value or rule[1] is ignore_value):
+            self.fill(block.line, block.label, block.value or "—", *rule)
             for line in block.more:
-                self.took(line, self.pointer(known[0]), f"It belongs to {block.label}.")
+                self.note_taken(line, self.resolve_pointer(rule[0]), f"It belongs to {block.label}.")
         elif not block.value:
-            self.caption = shown
-            self.took(block.line, self.target(), f"{block.label}:")
+            self.caption = label
+            self.note_taken(block.line, self.target(), f"{block.label}:")
         else:
-            self.left(block.line, f"Unknown label: {block.label}: {plain(block.value)}")
+            self.left(block.line, f"Unknown label: {block.label}: {strip_markdown(block.value)}")
 
-    def _scenarios_pair(self, block: Pair, shown: str) -> bool:
+    def _read_scenarios_pair(self, block: Pair, label: str) -> bool:
         """Read a labelled line among the scenarios.
 
         `Happy path:` starts a list, and `Verified: …` belongs to the scenario above. Other lines are scenarios
@@ -178,140 +195,154 @@ class _Reading(Filling):
         """
         if self.place != "scenarios":
             return False
-        scenarios = self.part("testing").setdefault("scenarios", [])
-        if shown in SCENARIOS and not block.value:
-            self.scenario = SCENARIOS[shown]
-        elif shown == "verified" and scenarios:
-            scenarios[-1]["how_verified"] = plain(block.value)
+        scenarios = self.resolve_part("testing").setdefault("scenarios", [])
+        if label in SCENARIOS and not block.value:
+            self.scenario = SCENARIOS[label]
+        elif label == "verified" and scenarios:
+            scenarios[-1]["how_verified"] = strip_markdown(block.value)
         else:
-            self.take_text(Text(block.line, block.text or f"{block.label}: {block.value}"))
+            self.read_text(Text(block.line, block.text or f"{block.label}: {block.value}"))
             return True
-        self.took(block.line, "testing.scenarios", f"{block.label}: {plain(block.value)}")
+        self.note_taken(block.line, "testing.scenarios", f"{block.label}: {strip_markdown(block.value)}")
         return True
 
-    def _headers_pair(self, block: Pair, shown: str) -> bool:
-        if shown not in REQUIRED or self.place != "operation":
+    def _read_headers_pair(self, block: Pair, label: str) -> bool:
+        if label not in REQUIRED or self.place != "operation":
             return False
-        names = listed(block.value)
+        names = split_list(block.value)
         for header in self.operation.get("headers", []):
             if header.get("name") in names:
-                header["required"] = REQUIRED[shown]
-        self.took(block.line, self.target(), f"{block.label}: {', '.join(names)}")
+                header["required"] = REQUIRED[label]
+        self.note_taken(block.line, self.target(), f"{block.label}: {', '.join(names)}")
         return True
 
     # Tables
 
-    def take_table(self, block: Table) -> None:
-        head = tuple(columns_of(self.place, block.head))
+    def read_table(self, block: Table) -> None:
+        head = tuple(to_template_columns(self.place, block.head))
         place = "message headers" if head[:1] == ("message header",) else self.place
         if place == "cover":
-            self._each(
+            self._read_rows(
                 block,
-                lambda line, cells: self.took(line, "", "The registry records authors, changes and signatures itself."),
+                lambda line, cells: self.note_taken(
+                    line, "", "The registry records authors, changes and signatures itself."
+                ),
             )
         elif place == "different" and self.policy:
-            self._each(block, self._different)
+            self._read_rows(block, self._read_override_row)
         elif place in ROWS and self.contract:
-            self._each(block, lambda line, cells: self._labelled(line, head, cells, place))
+            self._read_rows(block, lambda line, cells: self._read_labeled_row(line, head, cells, place))
         elif place in TABLES and (self.contract or not TABLES[place][0].startswith(("contract", "operation"))):
-            self._each(block, lambda line, cells: self._rows(line, head, cells, place))
+            self._read_rows(block, lambda line, cells: self._read_split_row(line, head, cells, place))
         else:
             self.left(block.line, f"No table is expected here: {' | '.join(block.head)}")
-            self._each(block, lambda line, cells: self.left(line, f"Not read: {' | '.join(map(plain, cells))}"))
+            self._read_rows(
+                block, lambda line, cells: self.left(line, f"Not read: {' | '.join(map(strip_markdown, cells))}")
+            )
 
-    def _each(self, block: Table, reads: Callable[[int, tuple[str, ...]], None]) -> None:
-        self.took(block.line, self.target(), f"Table: {' | '.join(block.head)[:200]}")
+    def _read_rows(self, block: Table, read_row: Callable[[int, tuple[str, ...]], None]) -> None:
+        self.note_taken(block.line, self.target(), f"Table: {' | '.join(block.head)[:200]}")
         for line, cells in block.rows:
-            reads(line, cells)
+            read_row(line, cells)
             if block.is_split_at_spaces and any(" " in cell for cell in cells):
                 row = " | ".join(cells)[:200]
-                self.ledger.guessed((line, self.heading), "", f"The cells are only separated by spaces. Read as: {row}")
+                self.report.note_guessed(
+                    (line, self.heading), "", f"The cells are only separated by spaces. Read as: {row}"
+                )
 
-    def _labelled(self, line: int, head: tuple[str, ...], cells: tuple[str, ...], place: str) -> None:
-        shown = plain(cells[0]) if cells else ""
-        row = labelled(shown)
-        known = ROWS[place].get(row)
-        if known is None or len(cells) < 2:
-            self.left(line, f"Unknown row: {' | '.join(map(plain, cells))}")
+    def _read_labeled_row(self, line: int, head: tuple[str, ...], cells: tuple[str, ...], place: str) -> None:
+        label = strip_markdown(cells[0]) if cells else ""
+        row = to_template_label(label)
+        rule = ROWS[place].get(row)
+        if rule is None or len(cells) < 2:
+            self.left(line, f"Unknown row: {' | '.join(map(strip_markdown, cells))}")
             return
-        target, reads = known
-        more = dict(zip(head[2:], cells[2:], strict=False))
+        target, parser = rule
+        extra_cells = dict(zip(head[2:], cells[2:], strict=False))
         if place == "limits" and row in LIMIT_WINDOWS:
-            reads = in_window(reads, LIMIT_WINDOWS[row], more.get("window", ""))
-        self.fill(line, shown, with_unit(cells[1], more.values()) if place == "timeouts" else cells[1], target, reads)
+            parser = build_window_parser(parser, LIMIT_WINDOWS[row], extra_cells.get("window", ""))
+        self.fill(
+            line,
+            label,
+            append_unit(cells[1], extra_cells.values()) if place == "timeouts" else cells[1],
+            target,
+            parser,
+        )
         action = LIMIT_ACTIONS.get(row) if place == "limits" else None
-        if action and (written := more.get("action when exceeded", more.get("action"))) is not None:
-            self.fill(line, f"{shown}: action", written, "rate_limit", option(action, CHOICES["limit_action"]))
+        if action and (raw := extra_cells.get("action when exceeded", extra_cells.get("action"))) is not None:
+            self.fill(line, f"{label}: action", raw, "rate_limit", choice_parser(action, CHOICES["limit_action"]))
 
-    def _different(self, line: int, cells: tuple[str, ...]) -> None:
-        row = " | ".join(map(plain, cells))
+    def _read_override_row(self, line: int, cells: tuple[str, ...]) -> None:
+        row = " | ".join(map(strip_markdown, cells))
         try:
-            found = setting(plain(cells[0]), cells[1]) if len(cells) == 2 else None
-        except UnclearQuantity as unclear:
-            self.left(line, f"This {unclear.message}: {row}. {unclear.fix}")
+            parsed = parse_setting(strip_markdown(cells[0]), cells[1]) if len(cells) == 2 else None
+        except UnclearQuantity as error:
+            self.left(line, f"This {error.message}: {row}. {error.fix}")
             return
-        if found is None:
+        if parsed is None:
             self.left(line, f"Unknown setting: {row}")
             return
-        part, field, value = found
+        part, field, value = parsed
         self.policy.setdefault(part, {})[field] = value
-        self.took(line, self.target(), f"{plain(cells[0])}: {plain(cells[1])}")
+        self.note_taken(line, self.target(), f"{strip_markdown(cells[0])}: {strip_markdown(cells[1])}")
 
-    def _rows(self, line: int, head: tuple[str, ...], cells: tuple[str, ...], place: str) -> None:
-        for each in apart(place, head, cells):
-            self._row(line, head, each, place)
+    def _read_split_row(self, line: int, head: tuple[str, ...], cells: tuple[str, ...], place: str) -> None:
+        for row_cells in split_row(place, head, cells):
+            self._read_item_row(line, head, row_cells, place)
 
-    def _row(self, line: int, head: tuple[str, ...], cells: tuple[str, ...], place: str) -> None:
+    def _read_item_row(self, line: int, head: tuple[str, ...], cells: tuple[str, ...], place: str) -> None:
         target, columns = TABLES[place]
         item: Values = {}
-        for column, written in zip(head, cells, strict=False):
-            if NOTHING.fullmatch(written):
+        for column, raw in zip(head, cells, strict=False):
+            if NOTHING.fullmatch(raw):
                 continue
-            reads = columns.get(column)
-            if PLACEHOLDER.search(written):
-                self.left(line, f"{column.capitalize()} still has a placeholder: {plain(written)}")
-            elif reads is None:
-                self.left(line, f"Unknown column: {column}: {plain(written)}")
-            elif place == "errors" and column == "consumer action" and reads(written) is None:
-                self.left(line, f"The action was not recognized and is kept as a note: {plain(written)}")
-                item["notes"] = plain(written)
+            parser = columns.get(column)
+            if PLACEHOLDER.search(raw):
+                self.left(line, f"{column.capitalize()} still has a placeholder: {strip_markdown(raw)}")
+            elif parser is None:
+                self.left(line, f"Unknown column: {column}: {strip_markdown(raw)}")
+            elif place == "errors" and column == "consumer action" and parser(raw) is None:
+                self.left(line, f"The action was not recognized and is kept as a note: {strip_markdown(raw)}")
+                item["notes"] = strip_markdown(raw)
             else:
                 pointer = target + pointers.format_key_step(item.get("name") or "")
-                item |= self.read(line, column.capitalize(), written, reads, pointer) or {}
-        dashed = any(each.strip() for each in cells) and all(NOTHING.fullmatch(each) for each in cells)
+                item |= self.read(line, column.capitalize(), raw, parser, pointer) or {}
+        dashed = any(cell.strip() for cell in cells) and all(NOTHING.fullmatch(cell) for cell in cells)
         if item or dashed:
             *holders, last = target.split(".")
-            holder = self.part(".".join(holders)) if holders else self.document
-            holder.setdefault(last, []).append(Stated() if dashed else item)
-            self.took(line, target, " | ".join(map(plain, cells))[:300])
-        elif not any(each.strip() for each in cells):
-            self.took(line, target, "An empty row.")
+            holder = self.resolve_part(".".join(holders)) if holders else self.document
+            holder.setdefault(last, []).append(ExplicitItem() if dashed else item)
+            self.note_taken(line, target, " | ".join(map(strip_markdown, cells))[:300])
+        elif not any(cell.strip() for cell in cells):
+            self.note_taken(line, target, "An empty row.")
 
     # Code blocks and loose text
 
-    def take_fence(self, block: Fence) -> None:
+    def read_fence(self, block: Fence) -> None:
         caption, self.caption = self.caption, ""
         if block.language == "mermaid":
-            self._mermaid(block)
+            self._read_mermaid(block)
         elif not block.text:
-            self.took(block.line, self.target(), "An empty code block.")
+            self.note_taken(block.line, self.target(), "An empty code block.")
         elif block.info != "verbatim" and PLACEHOLDER.search(block.text):
             self.left(block.line, "This code block still holds placeholders.")
         elif not self._keep_code(block, caption):
             self.left(block.line, f"Not imported: a code block of {block.text.count(chr(10)) + 1} lines.")
 
     def _keep_code(self, block: Fence, caption: str) -> bool:
-        spot = self._spot(block, caption)
-        if spot is None:
+        code_field = self._find_code_field(block, caption)
+        if code_field is None:
             return False
-        part, field = spot
+        part, field = code_field
         if field == "header lines":
-            return self._header_lines(part, block)
+            return self._read_header_lines(part, block)
         part[field] = block.text
-        self.took(block.line, self.target(), f"{caption or block.language or field}: {len(block.text):,} characters")
+        self.note_taken(
+            block.line, self.target(), f"{caption or block.language or field}: {len(block.text):,} characters"
+        )
         return True
 
-    def _spot(self, block: Fence, caption: str) -> tuple[Values, str] | None:
+    def _find_code_field(self, block: Fence, caption: str) -> tuple[Values, str] | None:
         """Return the field that a code block belongs to, by its caption or else by its position."""
         if self.place == "event":
             return self.event, "data_schema" if caption == "data schema" else "example"
@@ -329,105 +360,105 @@ class _Reading(Filling):
             return self.response, "body_schema" if caption.endswith("schema") else "body_example"
         return None
 
-    def _header_lines(self, part: Values, block: Fence) -> bool:
+    def _read_header_lines(self, part: Values, block: Fence) -> bool:
         for number, line in enumerate(block.text.split("\n"), block.line + 1):
             header, sign, value = line.partition(":")
             if sign and header.strip():
                 part.setdefault("headers", []).append({"name": header.strip(), "value": value.strip()})
-                self.took(number, self.target(), line[:200])
+                self.note_taken(number, self.target(), line[:200])
             elif line.strip():
                 self.left(number, f"This is not a header: {line}")
         return True
 
-    def _mermaid(self, block: Fence) -> None:
+    def _read_mermaid(self, block: Fence) -> None:
         if self.place != "topology":
-            self.took(block.line, self.place, "The registry generates this diagram from the record.")
+            self.note_taken(block.line, self.place, "The registry generates this diagram from the record.")
             return
         for node, text in re.findall(r"\b(\w{1,40})\[\(?([^\[\]()]{1,300})\)?\]", block.text):
             field, title = NODES.get(node.lower()), text.split("\\n")[-1].strip(' "')
             if field and title and not PLACEHOLDER.search(title):
-                self.part("topology").setdefault(field, title)
-        self.took(
+                self.resolve_part("topology").setdefault(field, title)
+        self.note_taken(
             block.line,
             "topology",
             "Only the names in the diagram are imported. The registry generates the diagram from the record.",
         )
 
-    def take_text(self, block: Text) -> None:
-        text = plain(block.text)
-        if heading := bare(block.line, text):
-            self.take_heading(heading)
+    def read_text(self, block: Text) -> None:
+        text = strip_markdown(block.text)
+        if heading := parse_bare_heading(block.line, text):
+            self.read_heading(heading)
         elif frame := re.fullmatch(r"\*\*Frame (.*?)\*\*, sent by the (\w+|—)", block.text):
-            self.frame = Stated({"name": name(frame[1])})
+            self.frame = ExplicitItem({"name": parse_name(frame[1])})
             if frame[2] in ("consumer", "provider"):
                 self.frame["sent_by"] = frame[2]
-            self.part("contract.definition").setdefault("frames", []).append(self.frame)
-            self.took(block.line, self.target(), text)
+            self.resolve_part("contract.definition").setdefault("frames", []).append(self.frame)
+            self.note_taken(block.line, self.target(), text)
         elif self._begins_response(block.line, text):
             pass
-        elif scenario := self._scenario(block):
-            self.part("testing").setdefault("scenarios", []).append(scenario)
-            self.took(block.line, "testing.scenarios", text)
+        elif scenario := self._parse_scenario(block):
+            self.resolve_part("testing").setdefault("scenarios", []).append(scenario)
+            self.note_taken(block.line, "testing.scenarios", text)
         elif NOTHING.fullmatch(block.text):
-            self.took(block.line, self.place, "Nothing is stated.")
+            self.note_taken(block.line, self.place, "Nothing is stated.")
         elif self.place == "deduplication" and re.match(r"\d\. ", block.text):
-            self._step(block)
+            self._read_deduplication_step(block)
         else:
             self.left(block.line, f"Not recognized: {text}")
 
     def _begins_response(self, line: int, text: str) -> bool:
         """Read `Successful response 201`, or the template's `200 / 201`, of which the first counts."""
-        found = re.fullmatch(r"Successful response (—|[1-5]\d\d)(?:\s*/.*)?", text, re.IGNORECASE)
-        if not found or not self.contract:
+        match = re.fullmatch(r"Successful response (—|[1-5]\d\d)(?:\s*/.*)?", text, re.IGNORECASE)
+        if not match or not self.contract:
             return False
         if not self.operation:
             self.begin_operation({})
-        self.response = {"status": int(found[1])} if found[1].isdigit() else Stated()
+        self.response = {"status": int(match[1])} if match[1].isdigit() else ExplicitItem()
         self.operation.setdefault("responses", []).append(self.response)
         self.caption = ""
-        self.took(line, self.target(), text)
+        self.note_taken(line, self.target(), text)
         return True
 
-    def _scenario(self, block: Text) -> Values | None:
+    def _parse_scenario(self, block: Text) -> Values | None:
         """Read a scenario, such as `- Provider returns 500 — circuit breaker opens`."""
-        found = re.fullmatch(r"[-*•]\s+(\S.*?)(?<=\S)\s+(?:—|–|->|→)\s+(.+)", block.text)
-        if self.place != "scenarios" or not found or PLACEHOLDER.search(block.text):
+        match = re.fullmatch(r"[-*•]\s+(\S.*?)(?<=\S)\s+(?:—|–|->|→)\s+(.+)", block.text)
+        if self.place != "scenarios" or not match or PLACEHOLDER.search(block.text):
             return None
-        title, expected = (None if NOTHING.fullmatch(each) else plain(each) for each in found.groups())
-        return Stated({"title": title, "expected": expected, "kind": self.scenario})
+        title, expected = (None if NOTHING.fullmatch(group) else strip_markdown(group) for group in match.groups())
+        return ExplicitItem({"title": title, "expected": expected, "kind": self.scenario})
 
-    def _step(self, block: Text) -> None:
+    def _read_deduplication_step(self, block: Text) -> None:
         """Read a step of the consumer's deduplication. The steps follow from the strategy, which a step may name."""
-        if re.match(r"\d\. (?:Check|On success: INSERT INTO) processed_events\b", plain(block.text)):
-            self.part("deduplication").setdefault("strategy", "processed_events")
-        self.took(block.line, "deduplication.strategy", plain(block.text))
+        if re.match(r"\d\. (?:Check|On success: INSERT INTO) processed_events\b", strip_markdown(block.text)):
+            self.resolve_part("deduplication").setdefault("strategy", "processed_events")
+        self.note_taken(block.line, "deduplication.strategy", strip_markdown(block.text))
 
 
-def _settle_waits(retry: Values) -> None:
+def _resolve_delays(retry: Values) -> None:
     """Use listed delays only if nothing else in the document defines how the waits increase."""
-    found, stated = retry.pop("delays_ms", None), retry.pop("listed", None)
-    if stated:
-        retry["delays_ms"] = stated
-    if not found or ("base_delay_ms" in retry and retry.get("strategy") != "explicit"):
+    delays, explicit_delays = retry.pop("delays_ms", None), retry.pop("listed", None)
+    if explicit_delays:
+        retry["delays_ms"] = explicit_delays
+    if not delays or ("base_delay_ms" in retry and retry.get("strategy") != "explicit"):
         return
-    growth = {round(after / before, 3) for before, after in itertools.pairwise(found) if before}
+    growth = {round(after / before, 3) for before, after in itertools.pairwise(delays) if before}
     if retry.get("strategy") == "exponential" and len(growth) <= 1:
-        retry["base_delay_ms"] = found[0]
+        retry["base_delay_ms"] = delays[0]
         retry["multiplier"] = f"{next(iter(growth), 2):g}"
     else:
-        retry["strategy"], retry["delays_ms"] = "explicit", found
+        retry["strategy"], retry["delays_ms"] = "explicit", delays
 
 
-def _without_nothing(value: Any) -> Any:
+def _drop_empty(value: Any) -> Any:
     if isinstance(value, dict):
-        return {name: each for name, raw in value.items() if (each := _without_nothing(raw)) not in (None, "", {}, [])}
+        return {name: cleaned for name, raw in value.items() if (cleaned := _drop_empty(raw)) not in (None, "", {}, [])}
     if isinstance(value, list):
-        found = ((raw, _without_nothing(raw)) for raw in value)
-        return [each for raw, each in found if each not in (None, {}) or isinstance(raw, Stated)]
+        pairs = ((raw, _drop_empty(raw)) for raw in value)
+        return [cleaned for raw, cleaned in pairs if cleaned not in (None, {}) or isinstance(raw, ExplicitItem)]
     return value
 
 
-_OURS = re.compile(
+_TEMPLATE_HEADING = re.compile(
     r"^[#*\s]{0,12}(?:Integration Design\b"
     r"|(?:\d{1,2}\\?[.)]\s+)?(?:Integration\s+Overview|Service\s+Contracts|Event-Driven\s+Integrations)\b)",
     re.MULTILINE,
@@ -435,7 +466,7 @@ _OURS = re.compile(
 
 
 def _accepts(filename: str, head: str) -> bool:
-    return filename.lower().endswith((".md", ".markdown")) or _OURS.search(head) is not None
+    return filename.lower().endswith((".md", ".markdown")) or _TEMPLATE_HEADING.search(head) is not None
 
 
 MARKDOWN = Importer("markdown", "Integration Design Document (Markdown)", _accepts, read)

@@ -11,84 +11,88 @@ from ..record.base import Part
 from ..record.contracts import Authentication
 from ..record.monitoring import Condition, Sampling
 from ..record.policy import CircuitBreaker, Retry
-from .blocks import brief, plain
-from .parsed_values import Reader, Stated
-from .phrases import identifier, name
+from .blocks import strip_markdown, to_short_text
+from .parsed_values import ExplicitItem, FieldParser
+from .phrases import parse_identifier, parse_name
 
 __all__ = [
-    "alert_condition",
-    "breaker_threshold",
-    "in_window",
-    "measured",
-    "open_for",
-    "rotation",
-    "sampling",
-    "waits",
-    "with_unit",
+    "append_unit",
+    "build_delays_parser",
+    "build_field_parser",
+    "build_window_parser",
+    "parse_alert_condition",
+    "parse_breaker_threshold",
+    "parse_open_duration",
+    "parse_rotation",
+    "parse_sampling",
 ]
 
-Reads = Callable[[str], dict[str, Any] | None]
+ValueParser = Callable[[str], dict[str, Any] | None]
 _TEMPLATE_REMARK = re.compile(r"\s*\(keep processed_events for this duration\)$", re.IGNORECASE)
 
 
-def quantity(part: type[Part], field: str) -> Callable[[str], Any]:
+def build_quantity_parser(part: type[Part], field: str) -> Callable[[str], Any]:
     """Return a parser for the value of a field with a quantity."""
-    known = get_quantity(field, part.model_fields[field])
-    if known is None:
+    field_quantity = get_quantity(field, part.model_fields[field])
+    if field_quantity is None:
         raise TypeError(f"{field} measures nothing")
-    return known.read
+    return field_quantity.read
 
 
-def measured(part: type[Part], field: str) -> Reads:
+def build_field_parser(part: type[Part], field: str) -> ValueParser:
     """Return a reader for one field with its unit."""
-    read = quantity(part, field)
+    read = build_quantity_parser(part, field)
 
-    def reads(written: str) -> dict[str, Any] | None:
-        value = read(_TEMPLATE_REMARK.sub("", brief(written)))
+    def parse(raw: str) -> dict[str, Any] | None:
+        value = read(_TEMPLATE_REMARK.sub("", to_short_text(raw)))
         return None if value is None else {field: value}
 
-    return Reader(field, reads)
+    return FieldParser(field, parse)
 
 
-def with_unit(written: str, others: Iterable[str]) -> str:
+def append_unit(raw: str, others: Iterable[str]) -> str:
     """Add the unit from an adjacent cell to a value."""
-    unit = next((each for each in map(plain, others) if get_unit_seconds(each)), "")
-    return f"{written} {unit}" if unit and parse_number(plain(written)) else written
+    unit = next((cell for cell in map(strip_markdown, others) if get_unit_seconds(cell)), "")
+    return f"{raw} {unit}" if unit and parse_number(strip_markdown(raw)) else raw
 
 
-def in_window(reads: Reads, own: int, window: str) -> Reads:
-    """Adapt `reads` to a limit whose table names its time window. The field counts in `own` seconds."""
-    said = re.sub(r"(?i)\b(?:sliding|rolling|fixed|window)\b", "", brief(window)).strip()
-    found = [length for length, _ in parse_lengths(said)]
+def build_window_parser(parser: ValueParser, field_seconds: int, window: str) -> ValueParser:
+    """Adapt `parser` to a limit whose table names its time window. The field counts in `field_seconds` seconds."""
+    window_text = re.sub(r"(?i)\b(?:sliding|rolling|fixed|window)\b", "", to_short_text(window)).strip()
+    window_lengths = [length for length, _ in parse_lengths(window_text)]
 
-    def checked(written: str) -> dict[str, Any] | None:
-        values = reads(written)
-        if values and found and own not in found:
-            raise UnclearQuantity.from_readings([f"{plain(written)} in {each}" for each in (f"{own} s", said)])
+    def parse(raw: str) -> dict[str, Any] | None:
+        values = parser(raw)
+        if values and window_lengths and field_seconds not in window_lengths:
+            raise UnclearQuantity.from_readings(
+                [f"{strip_markdown(raw)} in {period}" for period in (f"{field_seconds} s", window_text)]
+            )
         return values
 
-    return checked
+    return parse
 
 
-def waits(field: str) -> Reads:
+def build_delays_parser(field: str) -> ValueParser:
     """Return a reader for `[200ms, 400ms, 1s]`."""
-    known = get_quantity("delays_ms", Retry.model_fields["delays_ms"])
-    assert known is not None
-    read = known.read_list
+    field_quantity = get_quantity("delays_ms", Retry.model_fields["delays_ms"])
+    assert field_quantity is not None
+    read = field_quantity.read_list
 
-    def reads(written: str) -> dict[str, Any] | None:
-        values = read(brief(written))
+    def parse(raw: str) -> dict[str, Any] | None:
+        values = read(to_short_text(raw))
         return {field: values} if values else None
 
-    return reads
+    return parse
 
 
-def open_for(written: str) -> dict[str, Any] | None:
+def parse_open_duration(raw: str) -> dict[str, Any] | None:
     """Read `Circuit open for > 20s`."""
     text = re.sub(
-        r"(?i)^(?:the )?(?:circuit )?(?:breaker )?(?:is |stays )?open (?:for )?(?:longer than )?", "", brief(written)
+        r"(?i)^(?:the )?(?:circuit )?(?:breaker )?(?:is |stays )?open (?:for )?(?:longer than )?",
+        "",
+        to_short_text(raw),
     )
-    return measured(CircuitBreaker, "alert_after_seconds")(text)
+    return build_field_parser(CircuitBreaker, "alert_after_seconds")(text)
 
 
 _THRESHOLD = re.compile(
@@ -98,15 +102,15 @@ _THRESHOLD = re.compile(
 )
 
 
-def breaker_threshold(written: str) -> dict[str, Any] | None:
+def parse_breaker_threshold(raw: str) -> dict[str, Any] | None:
     """Read `50% failures in 30s window`."""
-    found = _THRESHOLD.fullmatch(brief(written))
-    if not found:
+    match = _THRESHOLD.fullmatch(to_short_text(raw))
+    if not match:
         return None
     values = {}
-    for field, text in (("failure_percent", found["percent"]), ("window_seconds", found["window"])):
+    for field, text in (("failure_percent", match["percent"]), ("window_seconds", match["window"])):
         if text and not text.startswith("—"):
-            values[field] = quantity(CircuitBreaker, field)(text)
+            values[field] = build_quantity_parser(CircuitBreaker, field)(text)
     return None if None in values.values() else values
 
 
@@ -126,61 +130,66 @@ _FRACTIONS = re.compile(r"(?:s|secs?|seconds?|m|min|minutes?|h|hours?|[GMT]i?B)\
 """Units that are commonly used with three decimals. With all others, `1,250` means more than a thousand."""
 
 
-def alert_condition(written: str) -> dict[str, Any] | None:
+def parse_alert_condition(raw: str) -> dict[str, Any] | None:
     """Read `> 5% for 5 minutes (PT5M)`."""
-    text = re.sub(r"^\\?([<>=])\\?(=?)", r"\1\2", written.strip())
+    text = re.sub(r"^\\?([<>=])\\?(=?)", r"\1\2", raw.strip())
     sign_first = re.match("(?i)over ", text)
     first, *others = _LASTING.split(text[5:] if sign_first else text, maxsplit=1)
-    found = _ALERT.fullmatch(f"over {first}" if sign_first else first)
-    if not found or (found["unit"].strip() and not found["threshold"]) or (first and identifier(first) is None):
+    match = _ALERT.fullmatch(f"over {first}" if sign_first else first)
+    if not match or (match["unit"].strip() and not match["threshold"]) or (first and parse_identifier(first) is None):
         return None
-    sign, unit, lasting = found["sign"], plain(found["unit"]), others[0] if others else None
+    sign, unit, lasting = match["sign"], strip_markdown(match["unit"]), others[0] if others else None
     if sign in ("<=", ">=", "≤", "≥"):
         raise UnclearQuantity("is neither above nor below nor equal", f"Write {_STRICT[sign]} and the next number.")
-    held = parse_duration(brief(lasting)) if lasting else None
-    if lasting and not held:
+    lasting_iso = parse_duration(to_short_text(lasting)) if lasting else None
+    if lasting and not lasting_iso:
         return None
-    stated = found["threshold"] not in (None, "—")
-    threshold = _threshold(found["threshold"], unit) if stated else None
-    if stated and threshold is None:
+    has_threshold = match["threshold"] not in (None, "—")
+    threshold = _parse_threshold(match["threshold"], unit) if has_threshold else None
+    if has_threshold and threshold is None:
         return None
-    return {"condition": _SIGNS.get(sign and sign.lower()), "threshold": threshold, "unit": unit, "lasting": held}
+    return {
+        "condition": _SIGNS.get(sign and sign.lower()),
+        "threshold": threshold,
+        "unit": unit,
+        "lasting": lasting_iso,
+    }
 
 
-def _threshold(written: str, unit: str) -> str | None:
+def _parse_threshold(raw: str, unit: str) -> str | None:
     """Return a threshold in plain digits. The registry escapes the point in `1.125`, so that it is not a thousands
     separator.
     """
-    if "&period;" in written:
-        return written.replace("&period;", ".")
-    counted = parse_number(written)
-    readings = counted.readings if counted else parse_amount(written)
+    if "&period;" in raw:
+        return raw.replace("&period;", ".")
+    parsed = parse_number(raw)
+    readings = parsed.readings if parsed else parse_amount(raw)
     if not readings:
         return None
     if unit.startswith("%"):
-        readings = tuple(each for each in readings if each <= 100) or readings
+        readings = tuple(value for value in readings if value <= 100) or readings
     if readings[1:] and (readings[0] < readings[1] or _FRACTIONS.match(unit)):
-        raise UnclearQuantity.from_readings([f"{format_number(each)} {unit}".strip() for each in readings])
-    return written if re.fullmatch(r"[0-9]+(?:\.[0-9]+)?", written) else format_number(readings[0])
+        raise UnclearQuantity.from_readings([f"{format_number(value)} {unit}".strip() for value in readings])
+    return raw if re.fullmatch(r"[0-9]+(?:\.[0-9]+)?", raw) else format_number(readings[0])
 
 
-def rotation(written: str) -> dict[str, Any]:
+def parse_rotation(raw: str) -> dict[str, Any]:
     """Read `Every 90 days (P90D) — how it is done`."""
-    found = re.match(r"every\s+([^—(,]*(?:\(P\w+\))?)\s*(?:[—,]\s*)?", written[:200], re.IGNORECASE)
-    period = quantity(Authentication, "rotation_period")(found[1]) if found else None
-    if not found or not period:
-        return {"rotation_process": plain(written)}
-    return {"rotation_period": period, "rotation_process": plain(written[found.end() :])}
+    match = re.match(r"every\s+([^—(,]*(?:\(P\w+\))?)\s*(?:[—,]\s*)?", raw[:200], re.IGNORECASE)
+    period = build_quantity_parser(Authentication, "rotation_period")(match[1]) if match else None
+    if not match or not period:
+        return {"rotation_process": strip_markdown(raw)}
+    return {"rotation_period": period, "rotation_process": strip_markdown(raw[match.end() :])}
 
 
-def sampling(written: str) -> dict[str, Any] | None:
+def parse_sampling(raw: str) -> dict[str, Any] | None:
     """Read `10% in production, 100% in staging`."""
     rows = []
-    for each in re.split(r",(?![0-9])|;", written):
-        share, _, rest = each.strip().partition("%")
-        found = re.fullmatch(r"\s+in\s+(\S.*)", rest)
-        percent = None if share.strip() == "—" else quantity(Sampling, "percent")(share)
-        if not found or identifier(rest) is None or (percent is None and share.strip() != "—"):
+    for entry in re.split(r",(?![0-9])|;", raw):
+        share, _, rest = entry.strip().partition("%")
+        match = re.fullmatch(r"\s+in\s+(\S.*)", rest)
+        percent = None if share.strip() == "—" else build_quantity_parser(Sampling, "percent")(share)
+        if not match or parse_identifier(rest) is None or (percent is None and share.strip() != "—"):
             return None
-        rows.append(Stated({"percent": percent, "environment": name(plain(found[1]))}))
+        rows.append(ExplicitItem({"percent": percent, "environment": parse_name(strip_markdown(match[1]))}))
     return {"sampling": rows}

@@ -3,7 +3,7 @@
 import itertools
 import re
 
-__all__ = ["chosen"]
+__all__ = ["find_selected"]
 
 _TICKED = r"\\?\[[xX✓✔]\\?\]|[☒☑✓✔✅◉●■]"
 _EMPTY = r"\\?\[ ?\\?\]|[☐□◯○]"
@@ -12,27 +12,27 @@ _BOLD = re.compile(r"(\*\*|__).+\1")
 _STRUCK = re.compile(r"~~.+~~")
 
 
-def chosen(written: str) -> str:
+def find_selected(raw: str) -> str:
     """Return the selected option as written, or all of them separated by `|` if the selection is not clear."""
-    options = _options(written)
-    if len(options) < 2 and not _BOX.match(written):
-        return written
-    boxes = [_BOX.search(each) for each in options]
-    left = [each for each in options if not _STRUCK.fullmatch(each)]
+    options = _split_options(raw)
+    if len(options) < 2 and not _BOX.match(raw):
+        return raw
+    boxes = [_BOX.search(option) for option in options]
+    remaining = [option for option in options if not _STRUCK.fullmatch(option)]
     for marked in (
-        [_BOX.sub("", each).strip() for each, box in zip(options, boxes, strict=True) if box and box[1]],
-        [each for each in left if _BOLD.match(each)],
-        left if len(left) < len(options) else [],
+        [_BOX.sub("", option).strip() for option, box in zip(options, boxes, strict=True) if box and box[1]],
+        [option for option in remaining if _BOLD.match(option)],
+        remaining if len(remaining) < len(options) else [],
     ):
         if len(marked) == 1:
             return marked[0].replace("**", "")
     return " | ".join([*options, ""])
 
 
-def _options(written: str) -> list[str]:
+def _split_options(raw: str) -> list[str]:
     """Split options at `|`, at line breaks, or at their checkboxes."""
-    parts = [re.sub(r"^[-*•]\s+", "", each.strip()) for each in re.split(r"\s\|\s|\n", written)]
-    starts = [found.start() for found in _BOX.finditer(written)]
-    if len(parts) > 1 or not starts or written[: starts[0]].strip():
-        return [each for each in parts if each]
-    return [written[at:end].strip(" ,;/|") for at, end in itertools.pairwise([*starts, len(written)])]
+    parts = [re.sub(r"^[-*•]\s+", "", part.strip()) for part in re.split(r"\s\|\s|\n", raw)]
+    starts = [match.start() for match in _BOX.finditer(raw)]
+    if len(parts) > 1 or not starts or raw[: starts[0]].strip():
+        return [part for part in parts if part]
+    return [raw[start:end].strip(" ,;/|") for start, end in itertools.pairwise([*starts, len(raw)])]

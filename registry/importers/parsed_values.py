@@ -4,28 +4,28 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from typing import Any
 
-__all__ = ["Reader", "Stated", "Told"]
+__all__ = ["AnnotatedValues", "ExplicitItem", "FieldParser"]
 
 
-class Told(dict[str, Any]):
+class AnnotatedValues(dict[str, Any]):
     """Values of a part's fields, with the text that was not imported, and the values that are only implied."""
 
-    def __init__(self, values: dict[str, Any] | None = None, *, left: str = "", guessed: str = "") -> None:
+    def __init__(self, values: dict[str, Any] | None = None, *, left_out: str = "", guessed: str = "") -> None:
         super().__init__(values or {})
-        self.left, self.guessed = left, guessed
+        self.left, self.guessed = left_out, guessed
 
 
-class Stated(dict[str, Any]):
+class ExplicitItem(dict[str, Any]):
     """An item that the document names with a dash. It is kept even if it has no values."""
 
 
 @dataclass(frozen=True, slots=True)
-class Reader:
+class FieldParser:
     """A parser for one field. It returns None for text that it does not understand."""
 
     field: str
     read: Callable[[str], dict[str, Any] | None]
 
-    def __call__(self, written: str) -> dict[str, Any] | None:
+    def __call__(self, raw: str) -> dict[str, Any] | None:
         """Return the field and its value."""
-        return self.read(written)
+        return self.read(raw)

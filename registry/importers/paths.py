@@ -9,14 +9,14 @@ from dataclasses import dataclass, replace
 from typing import Any
 
 from ..record.base import MAX_LIST_LENGTH
-from .base import Group, Ledger, Path
-from .fitting import METHODS, line
-from .schemas import Schemas, broken
+from .base import Group, ImportReport, Path
+from .fitting import METHODS, to_line
+from .schemas import Schemas, describe_broken_reference
 from .source import Source
 
-__all__ = ["Operation", "callbacks", "groups", "operations", "selected"]
+__all__ = ["Operation", "build_groups", "iter_callbacks", "list_operations", "select_operations"]
 
-VERBS = tuple(each.lower() for each in METHODS)
+VERBS = tuple(method.lower() for method in METHODS)
 OTHER_VERBS = ("trace", "query")
 MAX_GROUPS = 60
 MAX_STEP_DEPTH = 12
@@ -24,7 +24,7 @@ MAX_TAGS = 50
 """The maximum number of tags of one operation that are used."""
 MAX_SHARED = 4_000_000
 """The maximum size, in characters, of all repeated references to path items and operations."""
-BUNDLE = "Import the whole folder, or choose all files together."
+FOLDER_ADVICE = "Import the whole folder, or choose all files together."
 
 
 @dataclass(frozen=True, slots=True)
@@ -42,103 +42,110 @@ class Operation:
     name: str = ""
     """The name of a webhook or callback."""
 
-    def parameters(self, source: Source) -> list[dict[str, Any]]:
+    def list_parameters(self, source: Source) -> list[dict[str, Any]]:
         """Return the parameters of the path and the operation. Those of the operation take precedence."""
-        own = source.followed(self.value.get("parameters"), ())[0]
-        stated = [*self.shared, *([own] if isinstance(own, dict) else _list(own))]
-        found = [_dict(source.followed(each, ())[0]) for each in stated]
-        return list({str([each.get(key) for key in ("in", "name", "$ref")]): each for each in found}.values())
+        operation_params = source.follow_with_path(self.value.get("parameters"), ())[0]
+        raw_params = [
+            *self.shared,
+            *([operation_params] if isinstance(operation_params, dict) else _as_list(operation_params)),
+        ]
+        params = [_as_dict(source.follow_with_path(raw, ())[0]) for raw in raw_params]
+        return list({str([param.get(key) for key in ("in", "name", "$ref")]): param for param in params}.values())
 
 
-def operations(source: Source, section: str, schemas: Schemas, ledger: Ledger) -> list[Operation]:
+def list_operations(source: Source, section: str, schemas: Schemas, report: ImportReport) -> list[Operation]:
     """Return all operations in `paths` or `webhooks`. Broken references and unsupported methods are reported."""
-    items = _dict(source.value.get(section))
+    items = _as_dict(source.value.get(section))
     if isinstance(items.get("$ref"), str):
-        ledger.left((section,), broken(items["$ref"]))
-    return list(_Finding(items, (section,), schemas, ledger).all())
+        report.left((section,), describe_broken_reference(items["$ref"]))
+    return list(_OperationFinder(items, (section,), schemas, report).all())
 
 
-def callbacks(operation: Operation, schemas: Schemas, ledger: Ledger) -> Iterator[Operation]:
+def iter_callbacks(operation: Operation, schemas: Schemas, report: ImportReport) -> Iterator[Operation]:
     """Yield the calls that an operation makes to its caller. Their path is what follows the caller's address."""
-    for name, raw in _dict(operation.value.get("callbacks")).items():
-        items, at = schemas.follow(raw, (*operation.path, "callbacks", name))
-        for each in _Finding(_dict(items), at, schemas, ledger).all():
-            below = re.fullmatch(r"(?:\{[^}]*\}|https?://[^/?]*)(/[^?${]*)(?:\?.*)?", each.name)
-            yield replace(each, name=name, template=below[1] if below else "")
+    for name, raw in _as_dict(operation.value.get("callbacks")).items():
+        items, callback_path = schemas.follow(raw, (*operation.path, "callbacks", name))
+        for callback in _OperationFinder(_as_dict(items), callback_path, schemas, report).all():
+            match = re.fullmatch(r"(?:\{[^}]*\}|https?://[^/?]*)(/[^?${]*)(?:\?.*)?", callback.name)
+            yield replace(callback, name=name, template=match[1] if match else "")
 
 
-class _Finding:
-    def __init__(self, items: dict[str, Any], section: Path, schemas: Schemas, ledger: Ledger) -> None:
+class _OperationFinder:
+    def __init__(self, items: dict[str, Any], section: Path, schemas: Schemas, report: ImportReport) -> None:
         self.section = section
         self.has_paths = section == ("paths",)
         self.items = items
         self.schemas = schemas
-        self.ledger = ledger
+        self.report = report
         self.sizes: dict[Path, int] = {}
-        self.shared = 0
+        self.repeated_size = 0
 
     def all(self) -> Iterator[Operation]:
         for name, raw in self.items.items():
             if self.has_paths and name.startswith("x-"):
                 continue
             item, path = self.item(name, raw)
-            if self.shared > MAX_SHARED:
-                self.ledger.left((*self.section, name), "References repeat too much: the rest of the file is not read.")
+            if self.repeated_size > MAX_SHARED:
+                self.report.left((*self.section, name), "References repeat too much: the rest of the file is not read.")
                 return
-            yield from self.of_item(name, item, path)
+            yield from self.iter_operations(name, item, path)
 
     def item(self, name: str, raw: Any) -> tuple[dict[str, Any], Path]:
         """Return a path item, including the content of its reference. Fields next to the reference take precedence."""
-        item, path = _dict(raw), (*self.section, name)
+        item, path = _as_dict(raw), (*self.section, name)
         if not isinstance(item.get("$ref"), str):
             return item, path
         if not item["$ref"].startswith("#"):
-            said = f"{name[:200]} is in another file, {item['$ref'][:200]}: its operations are missing. {BUNDLE}"
-            self.ledger.left(path, said)
+            note = f"{name[:200]} is in another file, {item['$ref'][:200]}: its operations are missing. {FOLDER_ADVICE}"
+            self.report.left(path, note)
             return item, path
-        found, at = self.reached({"$ref": item["$ref"]}, path)
-        beside = {field: value for field, value in item.items() if field != "$ref"}
-        return {**found, **beside}, at if found else path
+        target, target_path = self.follow_reference({"$ref": item["$ref"]}, path)
+        siblings = {field: value for field, value in item.items() if field != "$ref"}
+        return {**target, **siblings}, target_path if target else path
 
-    def reached(self, reference: dict[str, Any], path: Path) -> tuple[dict[str, Any], Path]:
+    def follow_reference(self, reference: dict[str, Any], path: Path) -> tuple[dict[str, Any], Path]:
         """Return the target of a reference and its location. Its size counts each time it is used again."""
-        found, at = self.schemas.follow(reference, path)
-        if at not in self.sizes:
-            self.sizes[at] = len(json.dumps(found))
+        target, target_path = self.schemas.follow(reference, path)
+        if target_path not in self.sizes:
+            self.sizes[target_path] = len(json.dumps(target))
         else:
-            self.shared += self.sizes[at]
-        return _dict(found), at
+            self.repeated_size += self.sizes[target_path]
+        return _as_dict(target), target_path
 
-    def of_item(self, name: str, item: dict[str, Any], path: Path) -> Iterator[Operation]:
-        for verb, written, raw, at in self.verbs(name, item, path):
+    def iter_operations(self, name: str, item: dict[str, Any], path: Path) -> Iterator[Operation]:
+        for verb, method, raw, verb_path in self.iter_verbs(name, item, path):
             if verb not in VERBS:
-                self.ledger.left(at, f"{written[:40]} is not a method of a contract.")
+                self.report.left(verb_path, f"{method[:40]} is not a method of a contract.")
             elif isinstance(raw, dict):
-                value, place = self.operation(verb, name, raw, at)
-                servers = self.servers(value, place) or self.servers(item, self.place(name, path, "servers")[:-1])
-                shared = tuple(_list(self.schemas.follow(item.get("parameters"), path)[0]))
-                template, called = (name, "") if self.has_paths else ("", name)
-                yield Operation(verb, template, value, place, shared, servers, called)
+                value, operation_path = self.resolve_operation(verb, name, raw, verb_path)
+                servers = self.list_servers(value, operation_path) or self.list_servers(
+                    item, self.place(name, path, "servers")[:-1]
+                )
+                shared = tuple(_as_list(self.schemas.follow(item.get("parameters"), path)[0]))
+                template, webhook_name = (name, "") if self.has_paths else ("", name)
+                yield Operation(verb, template, value, operation_path, shared, servers, webhook_name)
 
-    def verbs(self, name: str, item: dict[str, Any], path: Path) -> Iterator[tuple[str, str, Any, Path]]:
+    def iter_verbs(self, name: str, item: dict[str, Any], path: Path) -> Iterator[tuple[str, str, Any, Path]]:
         """Yield each method as written, with its operation and the operation's location."""
         for field, raw in item.items():
             if field in VERBS or field in OTHER_VERBS:
                 yield field, field.upper(), raw, self.place(name, path, field)
-        further = self.place(name, path, "additionalOperations")
-        for written, raw in _dict(item.get("additionalOperations")).items():
-            if written.lower() not in item:
-                yield written.lower(), written, raw, (*further, written)
+        additional_path = self.place(name, path, "additionalOperations")
+        for method, raw in _as_dict(item.get("additionalOperations")).items():
+            if method.lower() not in item:
+                yield method.lower(), method, raw, (*additional_path, method)
 
-    def servers(self, holder: dict[str, Any], path: Path) -> tuple[tuple[Path, Any], ...]:
-        return tuple(((*path, "servers", index), each) for index, each in enumerate(_list(holder.get("servers"))[:20]))
+    def list_servers(self, holder: dict[str, Any], path: Path) -> tuple[tuple[Path, Any], ...]:
+        return tuple(
+            ((*path, "servers", index), server) for index, server in enumerate(_as_list(holder.get("servers"))[:20])
+        )
 
     def place(self, name: str, path: Path, field: str) -> Path:
         """Return the location of an item's field: next to its reference, or in the reference's target."""
-        own = _dict(self.items.get(name))
-        return (*self.section, name, field) if field in own else (*path, field)
+        path_item = _as_dict(self.items.get(name))
+        return (*self.section, name, field) if field in path_item else (*path, field)
 
-    def operation(self, verb: str, name: str, raw: dict[str, Any], path: Path) -> tuple[dict[str, Any], Path]:
+    def resolve_operation(self, verb: str, name: str, raw: dict[str, Any], path: Path) -> tuple[dict[str, Any], Path]:
         """Return an operation, including the content of its reference.
 
         If the reference leads to another file, only the method and the path are known.
@@ -146,31 +153,31 @@ class _Finding:
         if not isinstance(raw.get("$ref"), str):
             return raw, path
         if not raw["$ref"].startswith("#"):
-            said = f"{verb.upper()} {name[:200]} is described in another file, {raw['$ref'][:200]}"
-            self.ledger.left(path, f"{said}: only its method and path are known. {BUNDLE}")
+            note = f"{verb.upper()} {name[:200]} is described in another file, {raw['$ref'][:200]}"
+            self.report.left(path, f"{note}: only its method and path are known. {FOLDER_ADVICE}")
             return raw, path
-        found, at = self.reached({"$ref": raw["$ref"]}, path)
-        return {**found, **{field: value for field, value in raw.items() if field != "$ref"}}, at
+        target, target_path = self.follow_reference({"$ref": raw["$ref"]}, path)
+        return {**target, **{field: value for field, value in raw.items() if field != "$ref"}}, target_path
 
 
-def selected(found: list[Operation], only: tuple[str, ...]) -> list[Operation]:
+def select_operations(operations: list[Operation], only: tuple[str, ...]) -> list[Operation]:
     """Return the operations that match a tag, a method with a path, or the beginning of a path. If `only` is empty,
     return all.
 
     A path matches only whole segments, so `/orders` does not match `/orders-archive`, unless nothing else matches.
     """
     if not only:
-        return found
-    steps = tuple(each for each in only if each[:1] == "/")
-    whole = {each for each in steps if any(_is_below(operation.template, each) for operation in found)}
-    begun = tuple(each for each in steps if each not in whole)
+        return operations
+    paths = tuple(selector for selector in only if selector[:1] == "/")
+    full_paths = {path for path in paths if any(_is_below(operation.template, path) for operation in operations)}
+    prefixes = tuple(path for path in paths if path not in full_paths)
     return [
-        each
-        for each in found
-        if not tags_of(each).isdisjoint(only)
-        or _called(each) in only
-        or any(_is_below(each.template, step) for step in whole)
-        or (begun and each.template.startswith(begun))
+        operation
+        for operation in operations
+        if not get_tags(operation).isdisjoint(only)
+        or _format_call(operation) in only
+        or any(_is_below(operation.template, step) for step in full_paths)
+        or (prefixes and operation.template.startswith(prefixes))
     ]
 
 
@@ -178,70 +185,70 @@ def _is_below(template: str, step: str) -> bool:
     return template == step or template.startswith(step if step.endswith("/") else f"{step}/")
 
 
-def tags_of(operation: Operation) -> set[str]:
+def get_tags(operation: Operation) -> set[str]:
     """Return the tags of an operation, as they are offered for selection."""
-    return {line(each, 100) or "" for each in _list(operation.value.get("tags"))[:MAX_TAGS]} - {""}
+    return {to_line(tag, 100) or "" for tag in _as_list(operation.value.get("tags"))[:MAX_TAGS]} - {""}
 
 
-def groups(found: list[Operation]) -> list[Group]:
+def build_groups(operations: list[Operation]) -> list[Group]:
     """Group the operations by tag, or by the beginning of their paths if they have no tags.
 
     Groups with too many operations for one contract are divided by further segments of the paths. Returns nothing if
     there is no choice.
     """
-    tags = Counter(tag for each in found for tag in tags_of(each))
+    tags = Counter(tag for operation in operations for tag in get_tags(operation))
     small = {tag: count for tag, count in tags.items() if count <= MAX_LIST_LENGTH}
-    bare = [each for each in found if tags_of(each).isdisjoint(small)]
-    begun = Counter(dict(_by_beginning(bare)))
-    listed = [*Counter(small).most_common(MAX_GROUPS), *begun.most_common(MAX_GROUPS)]
-    return [Group(name, count) for name, count in sorted(listed)] if len(listed) > 1 else []
+    ungrouped = [operation for operation in operations if get_tags(operation).isdisjoint(small)]
+    prefix_counts = Counter(dict(_count_by_prefix(ungrouped)))
+    group_counts = [*Counter(small).most_common(MAX_GROUPS), *prefix_counts.most_common(MAX_GROUPS)]
+    return [Group(name, count) for name, count in sorted(group_counts)] if len(group_counts) > 1 else []
 
 
-def _by_beginning(found: list[Operation]) -> Iterator[tuple[str, int]]:
+def _count_by_prefix(operations: list[Operation]) -> Iterator[tuple[str, int]]:
     """Group by the segments before the first parameter, using as few as result in more than three groups."""
-    begun: dict[str, list[Operation]] = {}
+    by_prefix: dict[str, list[Operation]] = {}
     for depth in (1, 2, 3, 4):
-        begun = _apart(found, [_beginning(each.template, depth) for each in found])
-        if len(begun) > 3:
+        by_prefix = _group_by_name(operations, [_get_prefix(operation.template, depth) for operation in operations])
+        if len(by_prefix) > 3:
             break
-    for name, held in begun.items():
-        yield from _divided(name, held, name.count("/") + 1)
+    for name, members in by_prefix.items():
+        yield from _split_group(name, members, name.count("/") + 1)
 
 
-def _divided(name: str, held: list[Operation], depth: int) -> Iterator[tuple[str, int]]:
+def _split_group(name: str, operations: list[Operation], depth: int) -> Iterator[tuple[str, int]]:
     """Divide a group by the next segment of the paths. Operations without one are named by their method and path."""
-    if len(held) <= MAX_LIST_LENGTH or depth > MAX_STEP_DEPTH:
-        yield name, len(held)
+    if len(operations) <= MAX_LIST_LENGTH or depth > MAX_STEP_DEPTH:
+        yield name, len(operations)
         return
-    ending = [each for each in held if each.template.count("/") < depth]
-    longer = [each for each in held if each.template.count("/") >= depth]
-    for each in ending:
-        yield _called(each), 1
-    parts = ["/".join(each.template.split("/")[: depth + 1])[:200] for each in longer]
-    for part, below in _apart(longer, parts).items():
-        yield from _divided(part, below, depth + 1)
+    ending = [operation for operation in operations if operation.template.count("/") < depth]
+    longer = [operation for operation in operations if operation.template.count("/") >= depth]
+    for operation in ending:
+        yield _format_call(operation), 1
+    parts = ["/".join(operation.template.split("/")[: depth + 1])[:200] for operation in longer]
+    for part, below in _group_by_name(longer, parts).items():
+        yield from _split_group(part, below, depth + 1)
 
 
-def _apart(found: list[Operation], names: list[str]) -> dict[str, list[Operation]]:
-    held: dict[str, list[Operation]] = {}
-    for name, each in zip(names, found, strict=True):
-        held.setdefault(name, []).append(each)
-    return held
+def _group_by_name(operations: list[Operation], names: list[str]) -> dict[str, list[Operation]]:
+    by_name: dict[str, list[Operation]] = {}
+    for name, operation in zip(names, operations, strict=True):
+        by_name.setdefault(name, []).append(operation)
+    return by_name
 
 
-def _called(operation: Operation) -> str:
+def _format_call(operation: Operation) -> str:
     return f"{operation.verb.upper()} {operation.template}"[:200]
 
 
-def _beginning(template: str, depth: int) -> str:
+def _get_prefix(template: str, depth: int) -> str:
     steps = template.split("/")[1 : depth + 1]
     fixed = list(itertools.takewhile(lambda step: "{" not in step, steps))
-    return line("/" + "/".join(fixed), 200) or "/"
+    return to_line("/" + "/".join(fixed), 200) or "/"
 
 
-def _dict(value: Any) -> dict[str, Any]:
+def _as_dict(value: Any) -> dict[str, Any]:
     return value if isinstance(value, dict) else {}
 
 
-def _list(value: Any) -> list[Any]:
+def _as_list(value: Any) -> list[Any]:
     return value if isinstance(value, list) else []

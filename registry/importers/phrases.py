@@ -11,8 +11,8 @@ from ..record.base import is_slug
 from ..record.monitoring import Channel
 from ..record.parties import PartyRole
 from ..record.policy import LimitAction
-from .blocks import plain
-from .fitting import kebab
+from .blocks import strip_markdown
+from .fitting import to_kebab_case
 
 LivePart = Literal["retry", "circuit_breaker", "rate_limit", "timeouts"]
 CHOICES: dict[str, Any] = {"role": PartyRole, "limit_action": LimitAction, "policy": LivePart}
@@ -50,34 +50,39 @@ _REASONS = {reason.lower() for reason in responses.values()} | {"unprocessable e
 _UNKNOWN = ("—", "n/a", "tbd", "tba", "todo", "unknown")
 
 
-def label(field: str) -> str:
+def format_label(field: str) -> str:
     """Return a field's label in lower case, as in the document."""
     return labels.format_field(field).lower()
 
 
-def token(text: str) -> str | None:
+def parse_token(text: str) -> str | None:
     """Return the text unchanged."""
     return text or None
 
 
-def identifier(text: str) -> str | None:
+def parse_identifier(text: str) -> str | None:
     """Return the name of a thing unchanged, or None if it comes with a negation, a condition or an alternative."""
     is_qualified = " " in text and _QUALIFIER.search(f" {text} ")
     return None if is_qualified else text or None
 
 
-def name(text: str | None) -> str | None:
+def parse_name(text: str | None) -> str | None:
     """Return a valid slug unchanged, and convert other names to one."""
-    if text is None or text.lower() in _UNKNOWN or identifier(text) is None:
+    if text is None or text.lower() in _UNKNOWN or parse_identifier(text) is None:
         return None
-    return text if is_slug(text) else kebab(text)
+    return text if is_slug(text) else to_kebab_case(text)
 
 
-def exact(kind: Any, text: str) -> str | None:
+def find_exact_choice(kind: Any, text: str) -> str | None:
     """Return the choice with exactly this text."""
-    words = re.sub(r"\s+", " ", text).strip().lower()
+    normalized = re.sub(r"\s+", " ", text).strip().lower()
     return next(
-        (str(each) for each in get_args(kind) if words in (each.lower(), labels.format_choice(each).lower())), None
+        (
+            str(choice)
+            for choice in get_args(kind)
+            if normalized in (choice.lower(), labels.format_choice(choice).lower())
+        ),
+        None,
     )
 
 
@@ -95,24 +100,24 @@ def _normalize(text: str) -> str:
     return re.sub(r"[\s_/,;:.()—–-]+", "", unicodedata.normalize("NFKC", text)).casefold()
 
 
-def flag(text: str) -> bool | None:
+def parse_flag(text: str) -> bool | None:
     """Parse yes or no."""
     return {"yes": True, "no": False, "true": True, "false": False}.get(text.lower())
 
 
-def status(text: str) -> str | None:
+def parse_status(text: str) -> str | None:
     """Parse a status, such as `502/503`, `5XX`, `HTTP 429` or `UNAVAILABLE`."""
     if (text.isupper() and text.isalpha()) or "_" in text:
         return text
     # A single status may be followed by its name, such as 400 Bad Request.
-    plainly = "/".join(statuses(text)).replace("–", "-")
-    code, _, reason = plainly.partition(" ")
+    normalized = "/".join(split_statuses(text)).replace("–", "-")
+    code, _, reason = normalized.partition(" ")
     if reason in _REASONS:
-        plainly = code
-    return plainly if re.fullmatch(r"[1-5](?:\d\d|xx)(?:[-/][1-5]\d\d)?", plainly) else None
+        normalized = code
+    return normalized if re.fullmatch(r"[1-5](?:\d\d|xx)(?:[-/][1-5]\d\d)?", normalized) else None
 
 
-def statuses(text: str) -> list[str]:
+def split_statuses(text: str) -> list[str]:
     """Split `500, 502 and 503` into single statuses."""
     return re.split(r"\s*(?:[,;/]|\bor\b|\band\b)\s*", re.sub("^http ", "", " ".join(text.lower().split())))
 
@@ -124,21 +129,21 @@ _STRATEGY = re.compile(
 )
 
 
-def strategy(text: str) -> dict[str, Any] | None:
+def parse_strategy(text: str) -> dict[str, Any] | None:
     """Read a retry strategy, such as `Exponential with full jitter`."""
-    found = _STRATEGY.fullmatch(text.strip())
-    if not found:
+    match = _STRATEGY.fullmatch(text.strip())
+    if not match:
         return None
-    kind = None if found["kind"] == "—" else found["kind"].lower()
-    share = (found["share"] or "full").lower()
-    jitter = "none" if found["without"] or share == "no" else share
+    kind = None if match["kind"] == "—" else match["kind"].lower()
+    share = (match["share"] or "full").lower()
+    jitter = "none" if match["without"] or share == "no" else share
     return {"strategy": kind, "jitter": jitter if "jitter" in text.lower() else None}
 
 
-def channel_and_target(written: str) -> dict[str, Any] | None:
+def parse_alert_route(raw: str) -> dict[str, Any] | None:
     """Read an alert route, such as `PagerDuty checkout-on-call`."""
-    first, _, rest = written.partition(" ")
-    channel = exact(Channel, "e-mail" if first.lower() == "email" else first)
-    if (channel is None and first != "—") or identifier(written) is None:
+    first, _, rest = raw.partition(" ")
+    channel = find_exact_choice(Channel, "e-mail" if first.lower() == "email" else first)
+    if (channel is None and first != "—") or parse_identifier(raw) is None:
         return None
-    return {"channel": channel, "target": plain(rest)}
+    return {"channel": channel, "target": strip_markdown(rest)}

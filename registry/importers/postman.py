@@ -9,11 +9,11 @@ from urllib.parse import parse_qsl
 
 from ..record.findings import InvalidRecord
 from ..untrusted import parse_untrusted
-from .base import Imported, Importer, ImportOptions, Path, by_names
+from .base import Importer, ImportOptions, ImportResult, Path, accept_nothing
 from .files import MAX_FILE_SIZE, refuse
-from .fitting import dict_of, line, list_of, text_of
+from .fitting import as_dict, as_list, as_text, to_line
 from .openapi import read_parsed
-from .source import Source, read_source, without_comments
+from .source import Source, read_source, strip_comments
 
 __all__ = ["POSTMAN"]
 
@@ -32,88 +32,88 @@ class _Request:
     auth: dict[str, Any]
 
 
-def read(text: str, asked: ImportOptions) -> Imported:
+def read(text: str, options: ImportOptions) -> ImportResult:
     """Read a collection. Raises InvalidRecord for anything else."""
     source = read_source(text)
-    root: Path = ("collection",) if "collection" in dict_of(source.value) else ()
-    collection = dict_of(source.value["collection"] if root else source.value)
+    root: Path = ("collection",) if "collection" in as_dict(source.value) else ()
+    collection = as_dict(source.value["collection"] if root else source.value)
     if not isinstance(collection.get("item"), list):
         refuse("line 1, column 1: is not a Postman collection of version 2", "Export it as Collection v2.1.")
-    converting = _Converting(source, collection)
-    source.value = converting.document(root)
-    secret = next(_secrets(collection, root), None)
+    converter = _PostmanConverter(source, collection)
+    source.value = converter.document(root)
+    secret = next(_find_secrets(collection, root), None)
     if secret:
-        said = "This looks like a credential, so the file is not kept with the contract. Use an environment variable."
-        converting.ledger.left(secret, said)
-    found = read_parsed(source, asked, converting.ledger)
-    return replace(found, format="postman", reference=None if secret else found.reference)
+        note = "This looks like a credential, so the file is not kept with the contract. Use an environment variable."
+        converter.report.left(secret, note)
+    imported = read_parsed(source, options, converter.report)
+    return replace(imported, format="postman", reference=None if secret else imported.reference)
 
 
-class _Converting:
+class _PostmanConverter:
     def __init__(self, source: Source, collection: dict[str, Any]) -> None:
         self.source = source
         self.collection = collection
-        self.ledger = source.ledger()
-        self.variables = _pairs(collection.get("variable"))
+        self.report = source.create_report()
+        self.variables = _read_pairs(collection.get("variable"))
         self.paths: dict[str, dict[str, Any]] = {}
         self.schemes: dict[str, Any] = {}
         self.servers: Counter[str] = Counter()
 
     def document(self, root: Path) -> dict[str, Any]:
-        for each in self.requests(self.collection, root, (), {}):
-            self.add(each)
+        for request in self.iter_requests(self.collection, root, (), {}):
+            self.add(request)
         servers = [{"url": url} for url, _ in self.servers.most_common(1)]
         for item in self.paths.values():
             for operation in item["additionalOperations"].values():
                 if operation["servers"] == servers:
                     del operation["servers"]
-        info = dict_of(self.collection.get("info"))
-        about = {"title": info.get("name"), "description": _described(info)}
+        info = as_dict(self.collection.get("info"))
+        about = {"title": info.get("name"), "description": _get_description(info)}
         return {"info": about, "servers": servers, "paths": self.paths, "components": {"securitySchemes": self.schemes}}
 
-    def requests(
+    def iter_requests(
         self, item: dict[str, Any], path: Path, folders: tuple[str, ...], auth: dict[str, Any]
     ) -> Iterator[_Request]:
-        own = dict_of(dict_of(item.get("request")).get("auth") or item.get("auth"))
-        auth = own if own and own.get("type") != "inherit" else auth
+        item_auth = as_dict(as_dict(item.get("request")).get("auth") or item.get("auth"))
+        auth = item_auth if item_auth and item_auth.get("type") != "inherit" else auth
         if item.get("event"):
-            self.ledger.passed((*path, "event"), "Scripts are not part of a design record.")
+            self.report.note_skipped((*path, "event"), "Scripts are not part of a design record.")
         if "request" in item:
             yield _Request(item, path, folders[:-1], auth)
-        for index, each in enumerate(map(dict_of, list_of(item.get("item")))):
-            yield from self.requests(each, (*path, "item", index), (*folders, text_of(each.get("name"))), auth)
+        for index, child in enumerate(map(as_dict, as_list(item.get("item")))):
+            yield from self.iter_requests(child, (*path, "item", index), (*folders, as_text(child.get("name"))), auth)
 
-    def add(self, found: _Request) -> None:
-        request = dict_of(found.item["request"]) or {"url": found.item["request"]}
-        written = _url(request.get("url"))
-        if not written:
-            self.ledger.left(found.path, "This request has no URL.")
+    def add(self, entry: _Request) -> None:
+        request = as_dict(entry.item["request"]) or {"url": entry.item["request"]}
+        raw_url = _format_url(request.get("url"))
+        if not raw_url:
+            self.report.left(entry.path, "This request has no URL.")
             return
-        server, template, query = self.split(written)
-        method = text_of(request.get("method")).upper() or "GET"
+        server, template, query = self.split(raw_url)
+        method = as_text(request.get("method")).upper() or "GET"
         operations = self.paths.setdefault(template, {"additionalOperations": {}})["additionalOperations"]
-        responses = dict(self.responses(found))
+        responses = dict(self.responses(entry))
         if method in operations:
             operations[method]["responses"] = responses | operations[method]["responses"]
-            self.ledger.left(
-                found.path, f"Another request to {method[:20]} {template[:200]}: only new statuses are used."
+            self.report.left(
+                entry.path, f"Another request to {method[:20]} {template[:200]}: only new statuses are used."
             )
             return
         self.servers[server] += 1
-        self.source.moved["paths", template, "additionalOperations", method] = found.path
+        self.source.moved["paths", template, "additionalOperations", method] = entry.path
         operations[method] = {
-            "operationId": found.item.get("name"),
-            "summary": found.item.get("name"),
-            "description": _described(request),
-            "tags": list(found.folders),
+            "operationId": entry.item.get("name"),
+            "summary": entry.item.get("name"),
+            "description": _get_description(request),
+            "tags": list(entry.folders),
             "servers": [{"url": server}],
             "parameters": [
-                *_headers(request),
-                *({"name": line(name), "in": "query"} for name, _ in parse_qsl(query, True)),
+                *_convert_headers(request),
+                *({"name": to_line(name), "in": "query"} for name, _ in parse_qsl(query, True)),
             ],
-            "security": self.security(found, request),
+            "security": self.convert_security(entry, request),
             "responses": responses,
-            **self.body(dict_of(request.get("body")), (*found.path, "request", "body")),
+            **self.body(as_dict(request.get("body")), (*entry.path, "request", "body")),
         }
 
     def split(self, url: str) -> tuple[str, str, str]:
@@ -121,113 +121,116 @@ class _Converting:
         parts = _ADDRESS.match(url[:4_000])
         assert parts is not None
         template = re.sub(r"(?<=/):([\w-]+)", r"{\1}", _VARIABLE.sub(r"{\1}", parts[2])) or "/"
-        return re.sub(r"(?<=//)[^/]*@", "", self.filled(parts[1]).rstrip("/")), template, parts[3]
+        return re.sub(r"(?<=//)[^/]*@", "", self.expand_variables(parts[1]).rstrip("/")), template, parts[3]
 
-    def filled(self, text: str) -> str:
+    def expand_variables(self, text: str) -> str:
         for _ in range(3):
-            text = _VARIABLE.sub(lambda found: self.variables.get(found[1], "")[:300] or found[0], text[:2_000])
+            text = _VARIABLE.sub(lambda match: self.variables.get(match[1], "")[:300] or match[0], text[:2_000])
         return text
 
-    def security(self, found: _Request, request: dict[str, Any]) -> list[dict[str, list[str]]]:
-        headers = {name.lower(): value for name, value in _pairs(request.get("header")).items()}
+    def convert_security(self, entry: _Request, request: dict[str, Any]) -> list[dict[str, list[str]]]:
+        headers = {name.lower(): value for name, value in _read_pairs(request.get("header")).items()}
         by_header = headers.get("authorization", "").lower().partition(" ")[0]
-        kind = text_of(found.auth.get("type"))
+        kind = as_text(entry.auth.get("type"))
         if kind in ("", "noauth"):
             kind = by_header if by_header in ("", "basic", "bearer") else "header"
         if not kind:
             return []
-        values = _pairs(found.auth.get(kind))
+        values = _read_pairs(entry.auth.get(kind))
         scheme: dict[str, Any] = {"type": "http", "scheme": "bearer" if kind == "jwt" else kind}
         if kind in ("apikey", "header"):
             scheme = {"type": "apiKey", "in": values.get("in", "header"), "name": values.get("key", "Authorization")}
         elif kind == "oauth2":
             flow = "clientCredentials" if values.get("grant_type") == "client_credentials" else "authorizationCode"
-            scheme = {"type": "oauth2", "flows": {flow: {"tokenUrl": self.filled(values.get("accessTokenUrl", ""))}}}
+            scheme = {
+                "type": "oauth2",
+                "flows": {flow: {"tokenUrl": self.expand_variables(values.get("accessTokenUrl", ""))}},
+            }
         self.schemes.setdefault(kind, scheme)
-        self.source.moved.setdefault(("components", "securitySchemes", kind), found.path)
+        self.source.moved.setdefault(("components", "securitySchemes", kind), entry.path)
         return [{kind: values.get("scope", "").split()}]
 
     def body(self, body: dict[str, Any], path: Path) -> dict[str, Any]:
-        mode = text_of(body.get("mode")).strip().lower()
+        mode = as_text(body.get("mode")).strip().lower()
         if mode not in body and any(map(body.get, ("raw", *FORMS))):
-            self.ledger.left(path, "The mode of this body doesn't match its content: add an example yourself.")
+            self.report.left(path, "The mode of this body doesn't match its content: add an example yourself.")
         if not body.get(mode) or body.get("disabled"):
             return {}
         if mode in FORMS:
-            schema = {"type": "object", "properties": {name: {"type": "string"} for name in _pairs(body[mode])}}
+            schema = {"type": "object", "properties": {name: {"type": "string"} for name in _read_pairs(body[mode])}}
             return {"requestBody": {"content": {FORMS[mode]: {"schema": schema}}}}
-        return {"requestBody": self.example(text_of(body[mode]), path)}
+        return {"requestBody": self.example(as_text(body[mode]), path)}
 
-    def responses(self, found: _Request) -> Iterator[tuple[str, dict[str, Any]]]:
+    def responses(self, entry: _Request) -> Iterator[tuple[str, dict[str, Any]]]:
         seen = set()
-        for index, each in enumerate(map(dict_of, list_of(found.item.get("response")))):
-            at, status, body = (
-                (*found.path, "response", index),
-                text_of(each.get("code")).removesuffix(".0"),
-                text_of(each.get("body")),
+        for index, response in enumerate(map(as_dict, as_list(entry.item.get("response")))):
+            path, status, body = (
+                (*entry.path, "response", index),
+                as_text(response.get("code")).removesuffix(".0"),
+                as_text(response.get("body")),
             )
             if status in seen:
-                self.ledger.passed(at, "A response has one example: the first with this status is used.")
+                self.report.note_skipped(path, "A response has one example: the first with this status is used.")
                 continue
             seen.add(status)
-            about: dict[str, Any] = {
-                "description": each.get("name"),
-                "headers": {name: {} for name in _pairs(each.get("header"))},
+            converted: dict[str, Any] = {
+                "description": response.get("name"),
+                "headers": {name: {} for name in _read_pairs(response.get("header"))},
             }
-            yield status, about | (self.example(body, at) if body.strip() else {})
+            yield status, converted | (self.example(body, path) if body.strip() else {})
 
     def example(self, text: str, path: Path) -> dict[str, Any]:
         try:
-            return {"content": {"application/json": {"example": parse_untrusted(without_comments(text))}}}
+            return {"content": {"application/json": {"example": parse_untrusted(strip_comments(text))}}}
         except InvalidRecord:
-            self.ledger.left(path, "This body is not JSON, or has variables outside quotes: add an example yourself.")
+            self.report.left(path, "This body is not JSON, or has variables outside quotes: add an example yourself.")
             return {}
 
 
-def _url(url: Any) -> str:
+def _format_url(url: Any) -> str:
     if not isinstance(url, dict) or url.get("raw"):
-        return text_of(dict_of(url).get("raw") or url).strip()
+        return as_text(as_dict(url).get("raw") or url).strip()
     host, path = (
-        text_of(url.get(name)) or sign.join(map(text_of, list_of(url.get(name))))
+        as_text(url.get(name)) or sign.join(map(as_text, as_list(url.get(name))))
         for name, sign in (("host", "."), ("path", "/"))
     )
-    scheme, port = text_of(url.get("protocol")), text_of(url.get("port"))
-    query = "&".join(_pairs(url.get("query")))
+    scheme, port = as_text(url.get("protocol")), as_text(url.get("port"))
+    query = "&".join(_read_pairs(url.get("query")))
     return f"{scheme and f'{scheme}://'}{host}{port and f':{port}'}/{path.lstrip('/')}?{query}" if host or path else ""
 
 
-def _headers(request: dict[str, Any]) -> Iterator[dict[str, Any]]:
+def _convert_headers(request: dict[str, Any]) -> Iterator[dict[str, Any]]:
     """Yield the headers without their values, which may be secret."""
-    for each in map(dict_of, list_of(request.get("header"))):
-        if not each.get("disabled") and text_of(each.get("key")).lower() not in IMPLIED_HEADERS:
-            yield {"name": each.get("key"), "in": "header", "description": _described(each)}
+    for header in map(as_dict, as_list(request.get("header"))):
+        if not header.get("disabled") and as_text(header.get("key")).lower() not in IMPLIED_HEADERS:
+            yield {"name": header.get("key"), "in": "header", "description": _get_description(header)}
 
 
-def _pairs(value: Any) -> dict[str, str]:
+def _read_pairs(value: Any) -> dict[str, str]:
     """Read a list of keys and values. Version 2.0 writes some of them as a mapping."""
-    enabled = [each for each in map(dict_of, list_of(value)) if not each.get("disabled")]
-    pairs = [*dict_of(value).items(), *((each.get("key"), each.get("value")) for each in enabled)]
-    return {text_of(name): text_of(each) for name, each in pairs}
+    enabled = [entry for entry in map(as_dict, as_list(value)) if not entry.get("disabled")]
+    pairs = [*as_dict(value).items(), *((entry.get("key"), entry.get("value")) for entry in enabled)]
+    return {as_text(name): as_text(raw) for name, raw in pairs}
 
 
-def _described(holder: dict[str, Any]) -> str:
-    return text_of(holder.get("description")) or text_of(dict_of(holder.get("description")).get("content"))
+def _get_description(holder: dict[str, Any]) -> str:
+    return as_text(holder.get("description")) or as_text(as_dict(holder.get("description")).get("content"))
 
 
-def _secrets(value: Any, path: Path) -> Iterator[Path]:
+def _find_secrets(value: Any, path: Path) -> Iterator[Path]:
     """Yield the locations of tokens, keys and passwords that are neither variables nor placeholders."""
-    fields = dict_of(value)
-    named = [(text_of(fields.get("key")), fields.get("value")), *fields.items()]
+    fields = as_dict(value)
+    pairs = [(as_text(fields.get("key")), fields.get("value")), *fields.items()]
     if path[-1:] == ("apikey",):
-        named.append(("apikey", _pairs(value).get("value")))
-    for name, each in named:
-        if isinstance(each, str) and each and _SECRET_NAME.search(name) and not re.search(r"\{\{|<", each):
+        pairs.append(("apikey", _read_pairs(value).get("value")))
+    for name, text in pairs:
+        if isinstance(text, str) and text and _SECRET_NAME.search(name) and not re.search(r"\{\{|<", text):
             yield path
-    inside: list[tuple[str | int, Any]] = [*fields.items(), *enumerate(list_of(value))]
-    for step, each in inside:
-        if isinstance(each, dict | list):
-            yield from _secrets(each, (*path, step))
+    children: list[tuple[str | int, Any]] = [*fields.items(), *enumerate(as_list(value))]
+    for step, child in children:
+        if isinstance(child, dict | list):
+            yield from _find_secrets(child, (*path, step))
 
 
 NAMES = (("info", "item"), ("collection",), ("requests", "order"))
-POSTMAN = Importer("postman", "Postman collection", by_names, read, NAMES, MAX_FILE_SIZE)
+POSTMAN = Importer("postman", "Postman collection", accept_nothing, read, NAMES, MAX_FILE_SIZE)

@@ -6,106 +6,106 @@ from collections.abc import Iterator
 from ..definitions import proto
 from ..definitions.proto import Method, Service
 from ..record.findings import InvalidRecord, Problem
-from .base import Imported, Importer, ImportOptions, Ledger, Note
-from .fitting import MAX_CODE_LENGTH, kebab, line, slug, unique
-from .proto_imports import ProtoSource, joined, with_imports
-from .reference.proto import build_interface, entries
+from .base import Importer, ImportOptions, ImportReport, ImportResult, Note
+from .fitting import MAX_CODE_LENGTH, make_unique, to_kebab_case, to_line, to_slug
+from .proto_imports import ProtoSource, join_sources, read_with_imports
+from .reference.proto import build_interface, iter_entries
 
-__all__ = ["PROTO", "read", "signature"]
+__all__ = ["PROTO", "format_signature", "read"]
 
 
-def read(text: str, asked: ImportOptions) -> Imported:
+def read(text: str, options: ImportOptions) -> ImportResult:
     """Read a .proto source. Raises InvalidRecord with line and column for anything else."""
-    files = with_imports(text, asked.file)
+    files = read_with_imports(text, options.file)
     parsed = files[0].parsed
     if not parsed.services and not parsed.messages:
         raise InvalidRecord(
             [Problem("", "line 1, column 1: declares no service and no message", "Choose the .proto with them.")]
         )
-    ledger = Ledger.by_line()
-    return _Reading(files, ledger).imported()
+    report = ImportReport.by_line()
+    return _ProtoReader(files, report).read()
 
 
-class _Reading:
-    def __init__(self, files: list[ProtoSource], ledger: Ledger) -> None:
+class _ProtoReader:
+    def __init__(self, files: list[ProtoSource], report: ImportReport) -> None:
         self.files = files
         self.parsed = parsed = files[0].parsed
-        self.ledger = ledger
+        self.report = report
         first = parsed.services[0].name if len(parsed.services) == 1 else ""
-        self.name = kebab(first) or slug(parsed.package) or "grpc-service"
+        self.name = to_kebab_case(first) or to_slug(parsed.package) or "grpc-service"
         dialect = (parsed.package, parsed.syntax)
         self.included = [file for file in files if (file.parsed.package, file.parsed.syntax) == dialect]
         """The files that are in the record."""
-        if len(joined(self.included)) > MAX_CODE_LENGTH:
+        if len(join_sources(self.included)) > MAX_CODE_LENGTH:
             self.included = self.included[:1]
 
-    def imported(self) -> Imported:
-        at = f"contracts[{self.name}]"
-        self.ledger.took((1, "file"), f"{at}.definition.proto", "The whole source is kept as it is.")
-        operations = list(self.operations(at))
+    def read(self) -> ImportResult:
+        pointer = f"contracts[{self.name}]"
+        self.report.note_taken((1, "file"), f"{pointer}.definition.proto", "The whole source is kept as it is.")
+        operations = list(self.operations(pointer))
         if not self.parsed.services:
-            self.ledger.left((1, "file"), "This file has messages but no service: enter the calls yourself.", at)
+            self.report.left((1, "file"), "This file has messages but no service: enter the calls yourself.", pointer)
         for file in self.files:
-            for each in proto.list_missing_imports(file.parsed):
-                if each.name not in file.found:
-                    said = "Refers to another file, which is not imported."
-                    self.ledger.left_out.append(
-                        Note(each.at.line, f"import › {each.name[:100]}", "", said, "left", file.path)
+            for import_ in proto.list_missing_imports(file.parsed):
+                if import_.name not in file.found:
+                    note = "Refers to another file, which is not imported."
+                    self.report.left_out.append(
+                        Note(import_.at.line, f"import › {import_.name[:100]}", "", note, "left", file.path)
                     )
         contract = {
             "name": self.name,
             "protocol": "grpc",
-            "definition": {"proto": self.source(f"{at}.definition.proto")},
+            "definition": {"proto": self.source(f"{pointer}.definition.proto")},
             "operations": operations,
         }
         document = {"overview": {"type": "synchronous"}, "contracts": [contract]}
-        return self.ledger.imported(
+        return self.report.finish(
             "proto",
             document,
-            reference=lambda: entries([each.parsed for each in self.files]),
+            reference=lambda: iter_entries([file.parsed for file in self.files]),
             interface=lambda: build_interface([file.parsed for file in self.files if file not in self.included]),
         )
 
-    def source(self, at: str) -> str:
+    def source(self, pointer: str) -> str:
         """Return the file with the imported files of its package, if they fit into a contract."""
-        paths = {each.path for each in self.included}
-        for each in self.files[1:]:
-            said = (
+        paths = {file.path for file in self.included}
+        for file in self.files[1:]:
+            note = (
                 "Added to the source."
-                if each.path in paths
+                if file.path in paths
                 else "Kept with the API description, but not in the record."
             )
-            self.ledger.understood.append(Note(1, "file", at, said, "taken", each.path))
-        return joined(self.included)
+            self.report.understood.append(Note(1, "file", pointer, note, "taken", file.path))
+        return join_sources(self.included)
 
-    def operations(self, at: str) -> Iterator[dict[str, str | None]]:
-        taken: set[str] = set()
-        package = [each.parsed for each in self.files if each.parsed.package == self.parsed.package]
-        for service in (service for each in package for service in each.services):
+    def operations(self, pointer: str) -> Iterator[dict[str, str | None]]:
+        used_names: set[str] = set()
+        package = [file.parsed for file in self.files if file.parsed.package == self.parsed.package]
+        for service in (service for file in package for service in file.services):
             for method in service.methods:
-                name = unique(kebab(method.name) or "method", taken)
+                name = make_unique(to_kebab_case(method.name) or "method", used_names)
                 qualified = f"{self.parsed.package}.{service.name}" if self.parsed.package else service.name
                 path = f"/{qualified}/{method.name}"
-                self.ledger.took(
-                    (method.line, service.name, method.name), f"{at}.operations[{name}]", signature(method)
+                self.report.note_taken(
+                    (method.line, service.name, method.name), f"{pointer}.operations[{name}]", format_signature(method)
                 )
                 self._check_types(method, service)
-                summary = line(method.doc) or signature(method)
-                yield {"name": name, "path": line(path), "summary": summary}
+                summary = to_line(method.doc) or format_signature(method)
+                yield {"name": name, "path": to_line(path), "summary": summary}
 
     def _check_types(self, method: Method, service: Service) -> None:
         for name in (method.request, method.response):
-            if "." not in name and not any(each.parsed.message(name) for each in self.files):
-                self.ledger.left(
+            if "." not in name and not any(file.parsed.message(name) for file in self.files):
+                self.report.left(
                     (method.line, service.name, method.name), f"{name[:100]} is not declared in this file."
                 )
 
 
-def signature(method: Method) -> str:
+def format_signature(method: Method) -> str:
     """Return the signature of a method, such as `Watch(stream WatchRequest) → stream WatchResponse`."""
     request = f"stream {method.request}" if method.request_streams else method.request
     response = f"stream {method.response}" if method.response_streams else method.response
-    return line(f"{method.name}({request}) → {response}") or ""
+    return to_line(f"{method.name}({request}) → {response}") or ""
 
 
 def _accepts(filename: str, head: str) -> bool:

@@ -20,10 +20,10 @@ class RecordFile:
     justifications: dict[str, str]
     source: Source
 
-    def line_of(self, pointer: str) -> int:
+    def find_line(self, pointer: str) -> int:
         """Return the line of a field, or else of the closest part around it."""
         with suppress(KeyError, ValueError):
-            return self.source.line_at(pointers.to_location(self.record, pointer)) or 1
+            return self.source.get_line(pointers.to_location(self.record, pointer)) or 1
         return 1
 
 
@@ -37,12 +37,12 @@ def read_record(text: str) -> RecordFile:
     try:
         if not isinstance(name, str):
             raise InvalidRecord([Problem("name", "is not text", "Put it in quotes.", ("name",))])
-        if not isinstance(reasons, dict) or not all(isinstance(each, str) for each in reasons.values()):
+        if not isinstance(reasons, dict) or not all(isinstance(reason, str) for reason in reasons.values()):
             fix = "Write the key of each warning, a colon, and the reason."
             raise InvalidRecord([Problem("justifications", "is not a mapping of texts", fix, ("justifications",))])
         return RecordFile(documents.parse(document), name, reasons, source)
-    except InvalidRecord as refused:
-        raise _with_lines(refused, source) from None
+    except InvalidRecord as error:
+        raise _add_lines(error, source) from None
 
 
 def read_house_rules(text: str) -> list[house.HouseRule]:
@@ -50,10 +50,10 @@ def read_house_rules(text: str) -> list[house.HouseRule]:
     source = read_source(text)
     try:
         return house.parse(source.value)
-    except InvalidRecord as refused:
-        first = _with_lines(refused, source).problems[0]
+    except InvalidRecord as error:
+        first = _add_lines(error, source).problems[0]
         raise InvalidRecord([Problem("", f"line {first.line}: {first.path}: {first.message}", first.fix)]) from None
 
 
-def _with_lines(refused: InvalidRecord, source: Source) -> InvalidRecord:
-    return InvalidRecord([replace(each, line=source.line_at(each.location) or 1) for each in refused.problems])
+def _add_lines(error: InvalidRecord, source: Source) -> InvalidRecord:
+    return InvalidRecord([replace(problem, line=source.get_line(problem.location) or 1) for problem in error.problems])

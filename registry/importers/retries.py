@@ -5,11 +5,11 @@ from typing import Any
 
 from ..quantities import UnclearQuantity, get_quantity
 from ..record.policy import Retry
-from .parsed_values import Told
+from .parsed_values import AnnotatedValues
 
-__all__ = ["max_retries", "retry_on", "statuses_of"]
+__all__ = ["list_retried_statuses", "parse_max_retries", "parse_retry_on"]
 
-USUAL = (408, 425, 429, 500, 502, 503, 504)
+RETRYABLE_STATUSES = (408, 425, 429, 500, 502, 503, 504)
 """The statuses in a range such as 5xx that are worth retrying. Others, such as 501 and 505, are permanent."""
 _STATUS = r"[1-5](?:[0-9]{2}|xx)(?: ?[-–] ?[1-5][0-9]{2})?"
 _NETWORK = r"network errors?|connection (?:errors?|resets?|failures?)|time-?outs?"
@@ -24,12 +24,12 @@ _ABOUT_ERRORS = re.compile(
     rf"(?:\b(?:{_STATUS}|{_NETWORK}|errors?|retry|on|all|any|only|and|or|but|not?|never|except)\b|[\s,;/()])+"
 )
 """Text that only lists errors. Even if it is not understood, it doesn't qualify the number of retries."""
-_CUT = re.compile(
+_COUNT_AND_REST = re.compile(
     r"(?P<count>[^(,;]*?)\s*(?:[(,;]|(?<=[^\s])\s+[—–-]\s|\s(?=(?:only|on|for|retry|never|not|except|all|after|if|when|with)\b))"
     r"(?P<rest>.*)",
     re.IGNORECASE | re.DOTALL,
 )
-_ALL_TOLD = re.compile(r"([0-9]+)\s*(?:attempts?|tries|calls?|requests?)", re.IGNORECASE)
+_TOTAL_ATTEMPTS = re.compile(r"([0-9]+)\s*(?:attempts?|tries|calls?|requests?)", re.IGNORECASE)
 _COUNT = get_quantity("max_retries", Retry.model_fields["max_retries"])
 
 
@@ -39,28 +39,28 @@ def _expand(text: str) -> range:
     return range(int(low.replace("xx", "00")), int(high or low.replace("xx", "99")) + 1)
 
 
-def statuses_of(text: str) -> list[int]:
+def list_retried_statuses(text: str) -> list[int]:
     """Return a status such as `503`, or the usually retried ones in `5xx` or `500-599`."""
     codes = _expand(text)
-    return [code for code in codes if len(codes) == 1 or code in USUAL]
+    return [code for code in codes if len(codes) == 1 or code in RETRYABLE_STATUSES]
 
 
-def retry_on(text: str) -> Told | None:
+def parse_retry_on(text: str) -> AnnotatedValues | None:
     """Read a list, such as `500, 502, network errors`, or ranges with exceptions, such as `all 5xx except 501`."""
     sentence = _SENTENCE.fullmatch(" ".join(text.lower().split()))
     if sentence is None:
         return None
     retried = re.sub("server errors?", "5xx", sentence["retried"] or "")
-    written = re.findall(_STATUS, retried)
-    ranges = [codes for codes in map(_expand, written) if len(codes) > 1]
+    status_texts = re.findall(_STATUS, retried)
+    ranges = [codes for codes in map(_expand, status_texts) if len(codes) > 1]
     exceptions = {code for status in re.findall(_STATUS, sentence["excepted"] or "") for code in _expand(status)}
     if not exceptions <= {code for codes in ranges for code in codes}:
         return None
-    listed = (code for status in written for code in statuses_of(status))
-    statuses = [code for code in listed if code not in exceptions]
-    if written and not statuses:
+    candidates = (code for status in status_texts for code in list_retried_statuses(status))
+    statuses = [code for code in candidates if code not in exceptions]
+    if status_texts and not statuses:
         return None
-    values, guesses = Told({"retry_on_statuses": statuses} if statuses else {}), []
+    values, guesses = AnnotatedValues({"retry_on_statuses": statuses} if statuses else {}), []
     if ranges:
         guesses.append(f"the statuses were taken as {', '.join(map(str, statuses))}")
     if sentence["no_network"]:
@@ -74,24 +74,24 @@ def retry_on(text: str) -> Told | None:
     return values or None
 
 
-def max_retries(text: str) -> Told | None:
+def parse_max_retries(text: str) -> AnnotatedValues | None:
     """Read `3`, or the template's `3 (retry only on 500, 502, network errors)`."""
     count, rest = text, ""
-    if _read(text) is None and (cut := _CUT.fullmatch(text)):
-        count, rest = cut["count"], cut["rest"].removesuffix(")")
-    value = None if count == "—" else _read(count)
+    if _read_count(text) is None and (match := _COUNT_AND_REST.fullmatch(text)):
+        count, rest = match["count"], match["rest"].removesuffix(")")
+    value = None if count == "—" else _read_count(count)
     if value is None and count != "—":
         return None
-    more = retry_on(rest) if rest else Told()
-    if more is None:
-        return Told({"max_retries": value}, left=rest) if _ABOUT_ERRORS.fullmatch(rest.lower()) else None
-    more["max_retries"] = value
-    return more
+    values = parse_retry_on(rest) if rest else AnnotatedValues()
+    if values is None:
+        return AnnotatedValues({"max_retries": value}, left_out=rest) if _ABOUT_ERRORS.fullmatch(rest.lower()) else None
+    values["max_retries"] = value
+    return values
 
 
-def _read(text: str) -> Any:
+def _read_count(text: str) -> Any:
     assert _COUNT is not None
-    if (calls := _ALL_TOLD.fullmatch(text.strip())) and int(calls[1]):
+    if (calls := _TOTAL_ATTEMPTS.fullmatch(text.strip())) and int(calls[1]):
         raise UnclearQuantity.from_readings(
             [f"{calls[1]} retries", f"{int(calls[1]) - 1} retries after the first call"]
         )

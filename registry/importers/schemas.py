@@ -6,18 +6,18 @@ References are replaced by their content, and recursive ones are kept in $defs.
 from typing import Any
 
 from ..definitions import schemas
-from .base import Ledger, Path
-from .fitting import code, unique
-from .source import Source, as_written
+from .base import ImportReport, Path
+from .fitting import make_unique, to_json_text
+from .source import Source, format_reference
 
-__all__ = ["Schemas", "misfit"]
+__all__ = ["Schemas", "find_example_problem"]
 
 MAX_NODES = 4_000
 """The maximum number of values that are inlined in one schema. Beyond that, references to $defs are kept."""
-MAX_NODES_IN_ALL = 150_000
+MAX_TOTAL_NODES = 150_000
 """The maximum number of values in all schemas of one import."""
 MAX_DEPTH = 60
-MAX_CODE = 1_500_000
+MAX_TOTAL_LENGTH = 1_500_000
 """The maximum length, in characters, of all schemas and examples of one import. A record can have 2,000,000 bytes."""
 DROPPED = ("xml", "discriminator", "externalDocs", "nullable", "x-nullable", "x-parser-schema-id")
 
@@ -25,46 +25,46 @@ DROPPED = ("xml", "discriminator", "externalDocs", "nullable", "x-nullable", "x-
 class Schemas:
     """Extracts schemas from one source."""
 
-    def __init__(self, source: Source, ledger: Ledger) -> None:
+    def __init__(self, source: Source, report: ImportReport) -> None:
         self._source = source
-        self._ledger = ledger
-        self._written = 0
+        self._report = report
+        self._total_length = 0
         self._nodes = 0
-        self._known: dict[str, str | None] = {}
+        self._texts_by_reference: dict[str, str | None] = {}
         self.recorded: dict[int, Any] = {}
         """The schemas for which `code` returned a text, by their `id`."""
 
     def code(self, schema: Any, path: Path) -> str | None:
         """Return a schema as text. If it is too long, report that and return None."""
-        if self._nodes > MAX_NODES_IN_ALL:
-            self._ledger.left(path, "The schemas of this file are too large together: import a part of it.")
+        if self._nodes > MAX_TOTAL_NODES:
+            self._report.left(path, "The schemas of this file are too large together: import a part of it.")
             return None
-        text = self._kept(self._written_out(schema, path), path, "schema")
+        text = self._accept_within_limit(self._inline(schema, path), path, "schema")
         if text is not None:
             self.recorded[id(schema)] = schema
         return text
 
-    def _written_out(self, schema: Any, path: Path) -> str | None:
+    def _inline(self, schema: Any, path: Path) -> str | None:
         """Return the self-contained schema as text. A schema that is only a reference is converted once."""
         reference = schema.get("$ref") if isinstance(schema, dict) and len(schema) == 1 else None
-        if isinstance(reference, str) and reference in self._known:
-            return self._known[reference]
-        inlining = _Inlining(self._source, self._ledger, path)
-        text = code(inlining.whole(schema))
-        self._nodes += inlining.nodes
+        if isinstance(reference, str) and reference in self._texts_by_reference:
+            return self._texts_by_reference[reference]
+        inliner = _Inliner(self._source, self._report, path)
+        text = to_json_text(inliner.whole(schema))
+        self._nodes += inliner.nodes
         if isinstance(reference, str):
-            self._known[reference] = text
+            self._texts_by_reference[reference] = text
         return text
 
     def text(self, value: Any, path: Path, what: str) -> str | None:
         """Return data as JSON text, within the limits of a record."""
-        return self._kept(code(value), path, what)
+        return self._accept_within_limit(to_json_text(value), path, what)
 
-    def _kept(self, text: str | None, path: Path, what: str) -> str | None:
-        if text is None or self._written + len(text) > MAX_CODE:
-            self._ledger.left(path, f"The {what} is too long to be kept in a record.")
+    def _accept_within_limit(self, text: str | None, path: Path, what: str) -> str | None:
+        if text is None or self._total_length + len(text) > MAX_TOTAL_LENGTH:
+            self._report.left(path, f"The {what} is too long to be kept in a record.")
             return None
-        self._written += len(text)
+        self._total_length += len(text)
         return text
 
     def follow(self, value: Any, path: Path) -> tuple[Any, Path]:
@@ -74,25 +74,25 @@ class Schemas:
         for _ in range(20):
             if not isinstance(value, dict) or not isinstance(value.get("$ref"), str):
                 return value, path
-            found = self._source.resolve(value["$ref"])
-            if found is None:
-                self._ledger.left(path, broken(value["$ref"]))
+            target = self._source.resolve(value["$ref"])
+            if target is None:
+                self._report.left(path, describe_broken_reference(value["$ref"]))
                 return None, path
-            value, path = found
-        self._ledger.left(path, "This reference is circular.")
+            value, path = target
+        self._report.left(path, "This reference is circular.")
         return None, path
 
 
-def broken(reference: str) -> str:
+def describe_broken_reference(reference: str) -> str:
     """Explain why a reference was not followed."""
-    if (written := as_written(reference)) != reference:
-        return f"{written[:200]} is not in that file: add it, or remove the reference."
+    if (original := format_reference(reference)) != reference:
+        return f"{original[:200]} is not in that file: add it, or remove the reference."
     if reference.startswith("#"):
         return f"{reference[:200]} is not in this file: add it, or remove the reference."
     return f"{reference[:200]} is in another file, which is not fetched. Import both files together."
 
 
-def misfit(schema: str | None, example: str, member: str = "") -> str:
+def find_example_problem(schema: str | None, example: str, member: str = "") -> str:
     """Return why an example, or a member of it, is invalid for its schema, or an empty string if it is valid or
     unknown.
     """
@@ -101,109 +101,115 @@ def misfit(schema: str | None, example: str, member: str = "") -> str:
     return "; ".join(schemas.compare(schema, example, member).wrong[:1])
 
 
-class _Inlining:
+class _Inliner:
     """Converts one schema to a self-contained one."""
 
-    def __init__(self, source: Source, ledger: Ledger, path: Path) -> None:
+    def __init__(self, source: Source, report: ImportReport, path: Path) -> None:
         self._source = source
-        self._ledger = ledger
+        self._report = report
         self._path = path
         self.nodes = 0
         self._names: dict[str, str] = {}
-        self._taken: set[str] = set()
-        self._waiting: list[str] = []
+        self._used_names: set[str] = set()
+        self._pending: list[str] = []
 
     def whole(self, schema: Any) -> Any:
-        made = self._made(schema, (), 0)
+        converted = self._convert(schema, (), 0)
         definitions = {}
-        while self._waiting:
-            reference = self._waiting.pop()
-            found = self._source.resolve(reference)
-            target = found[0] if found else {}
-            definitions[self._names[reference]] = self._made(target, (reference,), 0)
-        if definitions and isinstance(made, dict):
-            made["$defs"] = {**made.get("$defs", {}), **dict(sorted(definitions.items()))}
-        return made
+        while self._pending:
+            reference = self._pending.pop()
+            resolved = self._source.resolve(reference)
+            target = resolved[0] if resolved else {}
+            definitions[self._names[reference]] = self._convert(target, (reference,), 0)
+        if definitions and isinstance(converted, dict):
+            converted["$defs"] = {**converted.get("$defs", {}), **dict(sorted(definitions.items()))}
+        return converted
 
-    def _made(self, value: Any, inside: tuple[str, ...], depth: int) -> Any:
+    def _convert(self, value: Any, chain: tuple[str, ...], depth: int) -> Any:
         self.nodes += 1
         if depth > MAX_DEPTH:
             return {}
         if isinstance(value, list):
-            return [self._made(each, inside, depth + 1) for each in value]
+            return [self._convert(element, chain, depth + 1) for element in value]
         if not isinstance(value, dict):
             return value
         if isinstance(value.get("$ref"), str):
-            return self._reference(value, inside, depth)
-        fields = {name: each for name, each in value.items() if name not in DROPPED}
-        made = {name: self._field(name, each, inside, depth) for name, each in fields.items()}
-        _tell_apart(value, made)
-        return _modern(made, nullable=value.get("nullable", value.get("x-nullable")) is True)
+            return self._convert_reference(value, chain, depth)
+        fields = {name: child for name, child in value.items() if name not in DROPPED}
+        converted = {name: self._convert_field(name, child, chain, depth) for name, child in fields.items()}
+        _apply_discriminator(value, converted)
+        return _upgrade_keywords(converted, nullable=value.get("nullable", value.get("x-nullable")) is True)
 
-    def _field(self, name: str, value: Any, inside: tuple[str, ...], depth: int) -> Any:
+    def _convert_field(self, name: str, value: Any, chain: tuple[str, ...], depth: int) -> Any:
         if name in ("example", "examples", "default", "enum", "const"):
-            return self._source.followed(value, ())[0]
+            return self._source.follow_with_path(value, ())[0]
         if name in ("properties", "patternProperties", "$defs", "definitions") and isinstance(value, dict):
             if isinstance(value.get("$ref"), str):
-                return self._included(value, inside, depth)
-            return {each: self._made(schema, inside, depth + 1) for each, schema in value.items()}
-        return self._made(value, inside, depth + 1)
+                return self._include_properties(value, chain, depth)
+            return {key: self._convert(schema, chain, depth + 1) for key, schema in value.items()}
+        return self._convert(value, chain, depth + 1)
 
-    def _included(self, value: dict[str, Any], inside: tuple[str, ...], depth: int) -> dict[str, Any]:
+    def _include_properties(self, value: dict[str, Any], chain: tuple[str, ...], depth: int) -> dict[str, Any]:
         """Read `properties: {$ref: …}`, which bundlers accept."""
-        reference, found = value["$ref"], self._source.followed(value, ())[0]
-        if not isinstance(found, dict) or "$ref" in found or reference in inside or self.nodes > MAX_NODES:
-            self._ledger.left(self._path, f"The properties in {as_written(reference)[:200]} could not be included.")
+        reference, properties = value["$ref"], self._source.follow_with_path(value, ())[0]
+        if not isinstance(properties, dict) or "$ref" in properties or reference in chain or self.nodes > MAX_NODES:
+            self._report.left(
+                self._path, f"The properties in {format_reference(reference)[:200]} could not be included."
+            )
             return {}
-        return {each: self._made(schema, (*inside, reference), depth + 1) for each, schema in found.items()}
+        return {name: self._convert(schema, (*chain, reference), depth + 1) for name, schema in properties.items()}
 
-    def _reference(self, value: dict[str, Any], inside: tuple[str, ...], depth: int) -> Any:
+    def _convert_reference(self, value: dict[str, Any], chain: tuple[str, ...], depth: int) -> Any:
         reference = value["$ref"]
-        found = self._source.resolve(reference)
-        if found is None:
-            self._ledger.left(self._path, broken(reference))
-            return {"$comment": broken(reference)}
-        beside = {name: each for name, each in value.items() if name in ("description", "title", "default")}
-        if reference in inside or reference in self._names or self.nodes > MAX_NODES or len(inside) > 20:
-            return {"$ref": f"#/$defs/{self._name(reference)}", **beside}
-        made = self._made(found[0], (*inside, reference), depth + 1)
-        return {**made, **beside} if isinstance(made, dict) else made
+        resolved = self._source.resolve(reference)
+        if resolved is None:
+            self._report.left(self._path, describe_broken_reference(reference))
+            return {"$comment": describe_broken_reference(reference)}
+        siblings = {name: sibling for name, sibling in value.items() if name in ("description", "title", "default")}
+        if reference in chain or reference in self._names or self.nodes > MAX_NODES or len(chain) > 20:
+            return {"$ref": f"#/$defs/{self._register_name(reference)}", **siblings}
+        converted = self._convert(resolved[0], (*chain, reference), depth + 1)
+        return {**converted, **siblings} if isinstance(converted, dict) else converted
 
-    def _name(self, reference: str) -> str:
+    def _register_name(self, reference: str) -> str:
         if reference not in self._names:
-            short = "".join(each if each.isalnum() or each in "._-" else "_" for each in reference.split("/")[-1])
-            self._names[reference] = unique(short[:100] or "root", self._taken)
-            self._waiting.append(reference)
+            short = "".join(
+                character if character.isalnum() or character in "._-" else "_"
+                for character in reference.split("/")[-1]
+            )
+            self._names[reference] = make_unique(short[:100] or "root", self._used_names)
+            self._pending.append(reference)
         return self._names[reference]
 
 
-def _tell_apart(schema: dict[str, Any], made: dict[str, Any]) -> None:
+def _apply_discriminator(schema: dict[str, Any], converted: dict[str, Any]) -> None:
     """Express a discriminator in JSON Schema: each alternative allows only its own names in that property."""
     discriminator = schema.get("discriminator")
     name = discriminator.get("propertyName") if isinstance(discriminator, dict) else None
     for choices in ("oneOf", "anyOf"):
         # Beyond the maximum depth, the converted value is not a list.
-        if isinstance(name, str) and isinstance(schema.get(choices), list) and isinstance(made[choices], list):
+        if isinstance(name, str) and isinstance(schema.get(choices), list) and isinstance(converted[choices], list):
             mapping = discriminator.get("mapping") if isinstance(discriminator, dict) else None
-            pairs = zip(schema[choices], made[choices], strict=True)
-            made[choices] = [
-                _named(each, raw, name, mapping if isinstance(mapping, dict) else {}) for raw, each in pairs
+            pairs = zip(schema[choices], converted[choices], strict=True)
+            converted[choices] = [
+                _restrict_discriminator(choice, raw, name, mapping if isinstance(mapping, dict) else {})
+                for raw, choice in pairs
             ]
 
 
-def _named(choice: Any, raw: Any, name: str, mapping: dict[str, Any]) -> Any:
+def _restrict_discriminator(choice: Any, raw: Any, name: str, mapping: dict[str, Any]) -> Any:
     reference = raw.get("$ref") if isinstance(raw, dict) else None
     if not isinstance(reference, str) or not isinstance(choice, dict):
         return choice
     short = reference.rpartition("/")[2]
-    names = [each for each, target in mapping.items() if target in (reference, short)] or [short]
+    names = [key for key, target in mapping.items() if target in (reference, short)] or [short]
     properties = choice.get("properties")
-    own = properties.get(name) if isinstance(properties, dict) else None
-    told = {**(own if isinstance(own, dict) else {}), "enum": names}
-    return {**choice, "properties": {**(properties if isinstance(properties, dict) else {}), name: told}}
+    declared_schema = properties.get(name) if isinstance(properties, dict) else None
+    restricted = {**(declared_schema if isinstance(declared_schema, dict) else {}), "enum": names}
+    return {**choice, "properties": {**(properties if isinstance(properties, dict) else {}), name: restricted}}
 
 
-def _modern(schema: dict[str, Any], *, nullable: bool) -> dict[str, Any]:
+def _upgrade_keywords(schema: dict[str, Any], *, nullable: bool) -> dict[str, Any]:
     """Convert keywords of OpenAPI 3.0 to those of JSON Schema."""
     if schema.get("type") == "file":
         schema |= {"type": "string", "format": "binary"}
@@ -214,11 +220,11 @@ def _modern(schema: dict[str, Any], *, nullable: bool) -> dict[str, Any]:
         if isinstance(schema.get(exclusive), bool) and schema.pop(exclusive) and limit in schema:
             schema[exclusive] = schema.pop(limit)
     if nullable:
-        return _or_null(schema)
+        return _allow_null(schema)
     return schema
 
 
-def _or_null(schema: dict[str, Any]) -> dict[str, Any]:
+def _allow_null(schema: dict[str, Any]) -> dict[str, Any]:
     if isinstance(schema.get("enum"), list) and None not in schema["enum"]:
         schema["enum"] = [*schema["enum"], None]
     if isinstance(schema.get("type"), str):

@@ -3,66 +3,80 @@
 from collections.abc import Iterator
 from typing import Any
 
-from .base import Ledger, Path
-from .environments import environment_of
-from .fitting import line, text_of, unique, url
+from .base import ImportReport, Path
+from .environments import guess_environment
+from .fitting import as_text, make_unique, to_line, to_url
 from .paths import Operation
 
-__all__ = ["base_urls"]
+__all__ = ["read_base_urls"]
 
 Servers = list[tuple[Path, Any]]
 """Servers with their locations."""
 
 
-def base_urls(value: dict[str, Any], operations: list[Operation], at: str, ledger: Ledger) -> Iterator[dict[str, str]]:
+def read_base_urls(
+    value: dict[str, Any], operations: list[Operation], pointer: str, report: ImportReport
+) -> Iterator[dict[str, str]]:
     """Return the servers of the whole file, or those that all its operations use instead. Others are reported."""
-    stated: Servers = [(("servers", index), each) for index, each in enumerate(_list(value.get("servers")))]
-    own = _of_operations(operations)
-    if len(own) == 1 and all(each.servers for each in operations):
-        for path, server in stated:
-            ledger.passed(path, f"No operation is at {line(_filled(server), 200)}: they have their own servers.")
-        stated, own = own[0], []
-    for servers in own:
+    main_servers: Servers = [
+        (("servers", index), server) for index, server in enumerate(_as_list(value.get("servers")))
+    ]
+    operation_servers = _list_operation_servers(operations)
+    if len(operation_servers) == 1 and all(operation.servers for operation in operations):
+        for path, server in main_servers:
+            report.note_skipped(
+                path, f"No operation is at {to_line(_expand_url(server), 200)}: they have their own servers."
+            )
+        main_servers, operation_servers = operation_servers[0], []
+    for servers in operation_servers:
         path, first = servers[0]
-        said = f"Some operations are at {line(_filled(first), 200)} instead: create a separate contract for them."
-        ledger.left(path, said)
-    yield from _read(stated, at, ledger)
+        note = (
+            f"Some operations are at {to_line(_expand_url(first), 200)} instead: create a separate contract for them."
+        )
+        report.left(path, note)
+    yield from _read_servers(main_servers, pointer, report)
 
 
-def _of_operations(operations: list[Operation]) -> list[Servers]:
+def _list_operation_servers(operations: list[Operation]) -> list[Servers]:
     """Return the distinct lists of servers that operations or their paths have."""
-    found: dict[str, Servers] = {}
-    for each in operations:
-        if each.servers:
-            found.setdefault(" ".join(_filled(server) for _, server in each.servers), list(each.servers))
-    return list(found.values())
+    by_addresses: dict[str, Servers] = {}
+    for operation in operations:
+        if operation.servers:
+            by_addresses.setdefault(
+                " ".join(_expand_url(server) for _, server in operation.servers), list(operation.servers)
+            )
+    return list(by_addresses.values())
 
 
-def _read(servers: Servers, at: str, ledger: Ledger) -> Iterator[dict[str, str]]:
-    taken: set[str] = set()
+def _read_servers(servers: Servers, pointer: str, report: ImportReport) -> Iterator[dict[str, str]]:
+    used_names: set[str] = set()
     for path, server in servers:
-        address = url(_filled(server))
+        address = to_url(_expand_url(server))
         if address is None:
-            ledger.left(path, "This server has no complete URL (https://…): enter the base URLs yourself.")
+            report.left(path, "This server has no complete URL (https://…): enter the base URLs yourself.")
             continue
-        named, is_named = environment_of(address, text_of(server.get("description")), text_of(server.get("name")))
-        environment = unique(named, taken)
-        why = "by description and address" if is_named else "as nothing names another environment"
-        ledger.guessed(path, f"{at}.base_urls[{environment}]", f"{environment} is {line(address)}, {why}.")
+        base_name, is_named = guess_environment(
+            address, as_text(server.get("description")), as_text(server.get("name"))
+        )
+        environment = make_unique(base_name, used_names)
+        reason = "by description and address" if is_named else "as nothing names another environment"
+        report.note_guessed(
+            path, f"{pointer}.base_urls[{environment}]", f"{environment} is {to_line(address)}, {reason}."
+        )
         yield {"environment": environment, "url": address}
 
 
-def _filled(server: Any) -> str:
+def _expand_url(server: Any) -> str:
     """Return a server's address with the default values of its variables."""
     if not isinstance(server, dict):
         return ""
-    address = text_of(server.get("url"))
+    address = as_text(server.get("url"))
     variables = server.get("variables")
     for name, variable in variables.items() if isinstance(variables, dict) else ():
         default = variable.get("default") if isinstance(variable, dict) else None
-        address = address.replace("{" + name + "}", text_of(default))[:4_000]
+        address = address.replace("{" + name + "}", as_text(default))[:4_000]
     return address
 
 
-def _list(value: Any) -> list[Any]:
+def _as_list(value: Any) -> list[Any]:
     return value if isinstance(value, list) else []

@@ -7,27 +7,33 @@ from pydantic.fields import FieldInfo
 from ..quantities import get_quantity
 from ..record import labels
 from ..record.policy import LIVE_PARTS, EnvironmentPolicy
-from .blocks import plain
-from .phrases import exact, flag
+from .blocks import strip_markdown
+from .phrases import find_exact_choice, parse_flag
 
-__all__ = ["setting"]
+__all__ = ["parse_setting"]
 
 
-def setting(written: str, value: str) -> tuple[str, str, Any] | None:
+def parse_setting(label: str, value: str) -> tuple[str, str, Any] | None:
     """Return the part of the policy, the field and its value. Raises Unclear for an ambiguous value."""
     for part in LIVE_PARTS:
         group: Any = EnvironmentPolicy.model_fields[part].annotation
         title = labels.format_field(part) + ": "
-        for field, info in group.model_fields.items() if written.startswith(title) else ():
-            if title + labels.format_field(field) == written:
-                return part, field, _value(field, info, plain(value))
+        for field, info in group.model_fields.items() if label.startswith(title) else ():
+            if title + labels.format_field(field) == label:
+                return part, field, _parse_value(field, info, strip_markdown(value))
     return None
 
 
-def _value(field: str, info: FieldInfo, text: str) -> Any:
+def _parse_value(field: str, info: FieldInfo, text: str) -> Any:
     """Parse the value. Text that is not understood is returned unchanged; the record refuses it with a reason."""
-    if measured := get_quantity(field, info):
-        found = measured.read_list(text) if get_origin(info.annotation) is tuple else measured.read(text)
-        return text if found is None else found
-    choices = next((each for each in get_args(info.annotation) if get_origin(each) is Literal), None)
-    return exact(choices, text) or text if choices else flag(text) if flag(text) is not None else text
+    if quantity := get_quantity(field, info):
+        parsed = quantity.read_list(text) if get_origin(info.annotation) is tuple else quantity.read(text)
+        return text if parsed is None else parsed
+    choices = next((member for member in get_args(info.annotation) if get_origin(member) is Literal), None)
+    return (
+        find_exact_choice(choices, text) or text
+        if choices
+        else parse_flag(text)
+        if parse_flag(text) is not None
+        else text
+    )

@@ -7,11 +7,11 @@ from urllib.parse import unquote
 
 from ..record.findings import InvalidRecord
 from ..untrusted import MAX_LONG_DIGITS, Lines, parse_long_yaml, parse_untrusted
-from .base import OTHER_FILE, Ledger, Path, pointer
+from .base import OTHER_FILE, ImportReport, Path, to_json_pointer
 from .files import MAX_FILE_SIZE
 from .json_lines import JsonLines
 
-__all__ = ["Source", "as_written", "is_json", "read_source", "read_yaml", "without_comments"]
+__all__ = ["Source", "format_reference", "is_json", "read_source", "read_yaml", "strip_comments"]
 
 MAX_LINE_DEPTH = 9
 LONG_TEXT, MAX_LINE_DEPTH_IN_LONG_TEXT = 2_000_000, 4
@@ -21,7 +21,7 @@ MAX_DETOURS = 5
 MAX_FLOW_LENGTH = 200_000
 _COMMENT = r"//[^\n]*|/\*.*?(?:\*/|\Z)"
 _IS_JSON = re.compile(rf"(?:\s|{_COMMENT})*+[\[{{]", re.DOTALL)
-_BESIDE_JSON = re.compile(
+_JSON_EXTRAS = re.compile(
     rf'(?P<string>"[^"\\]*(?:\\.[^"\\]*)*"?)|(?:{_COMMENT})(?:[ \n]*+(?:{_COMMENT}))*+|,(?=(?:\s|{_COMMENT})*+[\]}}])',
     re.DOTALL,
 )
@@ -30,90 +30,88 @@ _BESIDE_JSON = re.compile(
 class Source:
     """Plain data with the lines of its values. A value that is nested too deeply has the line of its container."""
 
-    def __init__(self, value: Any, line_of: Callable[[Path], int | None] = lambda path: None) -> None:
+    def __init__(self, value: Any, find_line: Callable[[Path], int | None] = lambda path: None) -> None:
         self.value = value
-        self._line_of = line_of
+        self._find_line = find_line
         self.others: dict[str, Source] = {}
         """The files that references lead to, by path."""
         self.moved: dict[Path, Path] = {}
         """Where values are written that were converted, or inserted from another file."""
 
-    def ledger(self) -> Ledger:
+    def create_report(self) -> ImportReport:
         """Return a ledger for locations in this source."""
-        return Ledger(self.line_at, lambda path: pointer(self._written_at(path)[1]), self.file_at)
+        return ImportReport(self.get_line, lambda path: to_json_pointer(self._locate_original(path)[1]), self.get_file)
 
-    def file_at(self, path: Path) -> str:
+    def get_file(self, path: Path) -> str:
         """Return the file of a location, or "" for the main file."""
-        return self._written_at(path)[0]
+        return self._locate_original(path)[0]
 
-    def _written_at(self, path: Path) -> tuple[str, Path]:
+    def _locate_original(self, path: Path) -> tuple[str, Path]:
         if start := next((path[:length] for length in (4, 3, 2, 1) if path[:length] in self.moved), None):
             path = (*self.moved[start], *path[len(start) :])
         if len(path) > 2 and path[0] == OTHER_FILE and path[1] in self.others:
             return str(path[1]), path[3:]
         return "", path
 
-    def line_at(self, path: Path) -> int | None:
+    def get_line(self, path: Path) -> int | None:
         """Return the line of a location, starting at 1."""
-        file, path = self._written_at(path)
+        file, path = self._locate_original(path)
         if file:
-            return self.others[file].line_at(path) or 1
+            return self.others[file].get_line(path) or 1
         for length in range(min(len(path), MAX_LINE_DEPTH), 0, -1):
-            if (found := self._line_of(path[:length])) is not None:
-                return found
+            if (line := self._find_line(path[:length])) is not None:
+                return line
         return None
 
     def resolve(self, reference: str, detours: int = MAX_DETOURS) -> tuple[Any, Path] | None:
         """Return the target of a local `$ref`, such as #/components/schemas/Pet, and its location."""
         if reference != "#" and not reference.startswith("#/"):
             return None
-        here, path, steps = self.value, list[str | int](), reference.split("/")[1:]
-        if len(steps) > 2 and steps[0] == OTHER_FILE and (other := self.others.get(_unescaped(steps[1]))):
-            here, path, steps = other.value, [*map(_unescaped, steps[:3])], steps[3:]
+        node, path, steps = self.value, list[str | int](), reference.split("/")[1:]
+        if len(steps) > 2 and steps[0] == OTHER_FILE and (other := self.others.get(_unescape(steps[1]))):
+            node, path, steps = other.value, [*map(_unescape, steps[:3])], steps[3:]
         for index, raw in enumerate(steps):
-            step: str | int = _unescaped(raw)
-            if isinstance(here, list) and raw.isdecimal() and len(raw) < 6 and int(raw) < len(here):
+            step: str | int = _unescape(raw)
+            if isinstance(node, list) and raw.isdecimal() and len(raw) < 6 and int(raw) < len(node):
                 step = int(raw)
-            elif not isinstance(here, Mapping) or step not in here:
-                through = here.get("$ref") if isinstance(here, Mapping) and detours else None
+            elif not isinstance(node, Mapping) or step not in node:
+                detour = node.get("$ref") if isinstance(node, Mapping) and detours else None
                 return (
-                    self.resolve("/".join([through, *steps[index:]]), detours - 1) if isinstance(through, str) else None
+                    self.resolve("/".join([detour, *steps[index:]]), detours - 1) if isinstance(detour, str) else None
                 )
-            here = here[step]
+            node = node[step]
             path.append(step)
-        return here, tuple(path)
+        return node, tuple(path)
 
-    def followed(self, value: Any, path: Path) -> tuple[Any, Path]:
+    def follow_with_path(self, value: Any, path: Path) -> tuple[Any, Path]:
         """Follow the `$ref`s of a value as far as they lead."""
         for _ in range(MAX_REFERENCES_IN_A_ROW):
             reference = value.get("$ref") if isinstance(value, dict) else None
-            if not isinstance(reference, str) or (found := self.resolve(reference)) is None:
+            if not isinstance(reference, str) or (target := self.resolve(reference)) is None:
                 break
-            value, path = found
+            value, path = target
         return value, path
 
     def follow(self, value: Any) -> Any:
         """Return the value that `$ref`s lead to."""
-        return self.followed(value, ())[0]
+        return self.follow_with_path(value, ())[0]
 
 
-def as_written(reference: str) -> str:
+def format_reference(reference: str) -> str:
     """Return a reference to another file in the usual form: schemas.yaml#/Pet."""
     steps = reference.split("/")
-    return (
-        "/".join([f"{_unescaped(steps[2])}#", *steps[4:]]) if len(steps) > 3 and steps[1] == OTHER_FILE else reference
-    )
+    return "/".join([f"{_unescape(steps[2])}#", *steps[4:]]) if len(steps) > 3 and steps[1] == OTHER_FILE else reference
 
 
 def read_source(text: str, *, is_one_of_many: bool = False) -> Source:
     """Parse `text`. Raises InvalidRecord with line and column."""
-    plain = text.removeprefix("\ufeff")
-    if is_json(plain):
+    body = text.removeprefix("\ufeff")
+    if is_json(body):
         try:
-            value, plain = _read_json(plain)
-        except InvalidRecord as refused:
-            return _read_flow(plain, refused)
-        return Source(value, JsonLines(plain).get)
+            value, body = _read_json(body)
+        except InvalidRecord as error:
+            return _read_flow(body, error)
+        return Source(value, JsonLines(body).get)
     return read_yaml(text, is_one_of_many=is_one_of_many)
 
 
@@ -129,14 +127,14 @@ def read_yaml(text: str, *, is_one_of_many: bool = False) -> Source:
     return Source(value, lines.found.get)
 
 
-def _read_flow(text: str, refused: InvalidRecord) -> Source:
+def _read_flow(text: str, json_error: InvalidRecord) -> Source:
     """Parse YAML in braces, whose names need no quotes: `{openapi: 3.1.0}`. If that fails, raise the JSON error."""
-    if len(text) > MAX_FLOW_LENGTH or "double quotes" not in refused.problems[0].message:
-        raise refused
+    if len(text) > MAX_FLOW_LENGTH or "double quotes" not in json_error.problems[0].message:
+        raise json_error
     try:
         return read_yaml(text, is_one_of_many=True)
     except InvalidRecord:
-        raise refused from None
+        raise json_error from None
 
 
 def _read_json(text: str) -> tuple[Any, str]:
@@ -144,20 +142,20 @@ def _read_json(text: str) -> tuple[Any, str]:
     try:
         return parse_untrusted(text, max_bytes=MAX_FILE_SIZE, max_digits=MAX_LONG_DIGITS), text
     except InvalidRecord:
-        bare = without_comments(text)
-        if bare == text:
+        stripped = strip_comments(text)
+        if stripped == text:
             raise
-    return parse_untrusted(bare, max_bytes=MAX_FILE_SIZE, max_digits=MAX_LONG_DIGITS), bare
+    return parse_untrusted(stripped, max_bytes=MAX_FILE_SIZE, max_digits=MAX_LONG_DIGITS), stripped
 
 
-def without_comments(text: str) -> str:
+def strip_comments(text: str) -> str:
     """Remove comments and trailing commas, which some editors allow in JSON. Positions in the text stay the same."""
-    return _BESIDE_JSON.sub(lambda found: found["string"] or _blanked(found[0]), text)
+    return _JSON_EXTRAS.sub(lambda match: match["string"] or _blank_out(match[0]), text)
 
 
-def _blanked(text: str) -> str:
+def _blank_out(text: str) -> str:
     return "\n".join([" " * len(line) for line in text.split("\n")])
 
 
-def _unescaped(step: str) -> str:
+def _unescape(step: str) -> str:
     return unquote(step.replace("%00", "%2500")).replace("~1", "/").replace("~0", "~")

@@ -3,9 +3,9 @@
 import re
 from collections.abc import Iterable, Iterator
 
-from .headings import words
+from .headings import normalize_label
 
-__all__ = ["columns_of", "labelled"]
+__all__ = ["to_template_columns", "to_template_label"]
 
 LABELS = {
     "purpose": "business purpose",
@@ -74,14 +74,14 @@ COLUMNS = {
 """For each table, other names of the template's columns."""
 
 
-def labelled(label: str) -> str:
+def to_template_label(label: str) -> str:
     """Return a label as in the template: `Acceptable downtime (RTO)` and `RTO` become acceptable downtime."""
-    plain = re.sub(r"\s*\([^()]*\)$", "", words(label))
-    return LABELS.get(plain, plain)
+    normalized = re.sub(r"\s*\([^()]*\)$", "", normalize_label(label))
+    return LABELS.get(normalized, normalized)
 
 
-def columns_of(place: str, head: Iterable[str]) -> Iterator[str]:
+def to_template_columns(place: str, head: Iterable[str]) -> Iterator[str]:
     """Yield the columns of a table as in the template."""
-    for each in head:
-        plain = words(each)
-        yield COLUMNS.get(place, {}).get(plain, plain)
+    for heading in head:
+        normalized = normalize_label(heading)
+        yield COLUMNS.get(place, {}).get(normalized, normalized)

@@ -3,85 +3,96 @@
 from collections.abc import Iterator, Mapping
 from typing import Any
 
-from .base import OPPOSITE, Imported, Role, Sides
+from .base import OPPOSITE, ImportResult, Role, Sides
 
-__all__ = ["guessed_sides", "with_sides"]
+__all__ = ["apply_sides", "guess_sides"]
 
 Values = dict[str, Any]
-ASKED = ("openapi", "asyncapi", "postman", "proto", "graphql", "event")
+ONE_SIDED_FORMATS = ("openapi", "asyncapi", "postman", "proto", "graphql", "event")
 """Formats that describe only one side."""
 
 
-def guessed_sides(found: Imported) -> Sides | None:
+def guess_sides(imported: ImportResult) -> Sides | None:
     """Return the sides as far as the file identifies them, or None if the format names both sides itself."""
-    if found.format not in ASKED:
+    if imported.format not in ONE_SIDED_FORMATS:
         return None
-    for party in found.document.get("parties", []):
+    for party in imported.document.get("parties", []):
         role: Role = party["role"]
         return Sides(described=role, **{role: party["system"]})
-    named = (each.get("name", "") for each in found.document.get("contracts", []))
-    return Sides(provider=next((each for each in named if each != "graphql-api"), ""), described="provider")
+    names = (contract.get("name", "") for contract in imported.document.get("contracts", []))
+    return Sides(provider=next((name for name in names if name != "graphql-api"), ""), described="provider")
 
 
-def with_sides(document: Values, guessed: Sides, sides: Sides, known: Mapping[str, Mapping[str, str]]) -> Values:
+def apply_sides(
+    document: Values, guessed: Sides, sides: Sides, system_details: Mapping[str, Mapping[str, str]]
+) -> Values:
     """Replace the guessed systems in `document` with the chosen ones.
 
-    `known` contains the team and contact of systems in the catalog.
+    `system_details` contains the team and contact of systems in the catalog.
     """
-    turned = guessed.described != sides.described
-    contracts = [_contract(each, guessed, sides, turned=turned) for each in document.get("contracts", [])]
-    whole = document | {
-        "parties": list(_parties(document, guessed, sides, known)),
+    is_swapped = guessed.described != sides.described
+    contracts = [
+        _update_contract(contract, guessed, sides, is_swapped=is_swapped) for contract in document.get("contracts", [])
+    ]
+    updated_document = document | {
+        "parties": list(_build_parties(document, guessed, sides, system_details)),
         "contracts": contracts,
-        "events": [_event(each, guessed, sides) for each in document.get("events", [])],
-        "topics": [_topic(each, guessed, sides) for each in document.get("topics", [])],
+        "events": [_update_event(event, guessed, sides) for event in document.get("events", [])],
+        "topics": [_update_topic(topic, guessed, sides) for topic in document.get("topics", [])],
     }
-    return {name: value for name, value in whole.items() if value}
+    return {name: value for name, value in updated_document.items() if value}
 
 
-def _parties(
-    document: Values, guessed: Sides, sides: Sides, known: Mapping[str, Mapping[str, str]]
+def _build_parties(
+    document: Values, guessed: Sides, sides: Sides, system_details: Mapping[str, Mapping[str, str]]
 ) -> Iterator[Values]:
-    stated: Values = next((each for each in document.get("parties", []) if each.get("system") == guessed.own), {})
+    described_party: Values = next(
+        (party for party in document.get("parties", []) if party.get("system") == guessed.own), {}
+    )
     for role in OPPOSITE:
         system = sides.provider if role == "provider" else sides.consumer
         if system:
-            contact = {"contact": stated["contact"]} if role == sides.described and stated.get("contact") else {}
-            yield {"role": role, "system": system, **contact, **known.get(system, {})}
+            contact = (
+                {"contact": described_party["contact"]}
+                if role == sides.described and described_party.get("contact")
+                else {}
+            )
+            yield {"role": role, "system": system, **contact, **system_details.get(system, {})}
 
 
-def _contract(contract: Values, guessed: Sides, sides: Sides, *, turned: bool) -> Values:
+def _update_contract(contract: Values, guessed: Sides, sides: Sides, *, is_swapped: bool) -> Values:
     """Set the sides of a contract. The file describes the provider, but for a WebSocket it can describe either side."""
-    made = dict(contract)
+    updated_contract = dict(contract)
     role: Role = "consumer" if contract.get("consumer") == guessed.own and guessed.own else "provider"
-    if contract.get("protocol") == "websocket" and turned:
+    if contract.get("protocol") == "websocket" and is_swapped:
         role = OPPOSITE[role]
         frames = [
-            each | {"sent_by": OPPOSITE[each["sent_by"]]} for each in contract.get("definition", {}).get("frames", [])
+            frame | {"sent_by": OPPOSITE[frame["sent_by"]]}
+            for frame in contract.get("definition", {}).get("frames", [])
         ]
-        made["definition"] = {**contract.get("definition", {}), "frames": frames}
-    made |= {role: sides.own, OPPOSITE[role]: sides.other}
-    return {name: value for name, value in made.items() if value}
+        updated_contract["definition"] = {**contract.get("definition", {}), "frames": frames}
+    updated_contract |= {role: sides.own, OPPOSITE[role]: sides.other}
+    return {name: value for name, value in updated_contract.items() if value}
 
 
-def _event(event: Values, guessed: Sides, sides: Sides) -> Values:
-    made = dict(event)
+def _update_event(event: Values, guessed: Sides, sides: Sides) -> Values:
+    updated_event = dict(event)
     if event.get("published_by", "") == guessed.own:
-        made["published_by"] = sides.own
+        updated_event["published_by"] = sides.own
     elif sides.other and event.get("consumed_by"):
-        made.setdefault("published_by", sides.other)
-    readers = [sides.own if each == guessed.own else each for each in event.get("consumed_by", [])]
+        updated_event.setdefault("published_by", sides.other)
+    readers = [sides.own if system == guessed.own else system for system in event.get("consumed_by", [])]
     if not readers and sides.other and event.get("published_by"):
         readers = [sides.other]
-    return {name: value for name, value in (made | {"consumed_by": readers}).items() if value}
+    return {name: value for name, value in (updated_event | {"consumed_by": readers}).items() if value}
 
 
-def _topic(topic: Values, guessed: Sides, sides: Sides) -> Values:
+def _update_topic(topic: Values, guessed: Sides, sides: Sides) -> Values:
     """Set the writer of a topic, which the file identifies, and the consumer group, which is usually named like its
     system.
     """
     writes = topic.get("producer") == guessed.own
-    groups = [sides.own if each == guessed.own else each for each in topic.get("consumer_groups", [])]
-    made = topic | {"producer": sides.own if writes else topic.get("producer", sides.other)}
-    made["consumer_groups"] = groups or [each for each in [sides.other if writes else sides.own] if each]
-    return {name: value for name, value in made.items() if value}
+    groups = [sides.own if group == guessed.own else group for group in topic.get("consumer_groups", [])]
+    updated_topic = topic | {"producer": sides.own if writes else topic.get("producer", sides.other)}
+    updated_topic["consumer_groups"] = groups or [system for system in [sides.other if writes else sides.own] if system]
+    return {name: value for name, value in updated_topic.items() if value}

@@ -10,327 +10,366 @@ from ..record.consistency import Consistency, ConsistencyModel
 from ..record.deduplication import Deduplication, DeduplicationStrategy
 from ..record.policy import CircuitBreaker, RateLimit, Retry, Timeouts
 from ..record.sla import ServiceLevels
-from .blocks import brief, listed, plain
-from .fitting import url
-from .measures import alert_condition, breaker_threshold, measured, open_for, rotation, sampling, waits
-from .options import chosen
-from .parsed_values import Reader, Told
+from .blocks import split_list, strip_markdown, to_short_text
+from .fitting import to_url
+from .measures import (
+    build_delays_parser,
+    build_field_parser,
+    parse_alert_condition,
+    parse_breaker_threshold,
+    parse_open_duration,
+    parse_rotation,
+    parse_sampling,
+)
+from .options import find_selected
+from .parsed_values import AnnotatedValues, FieldParser
 from .phrases import (
     CHOICES,
-    channel_and_target,
-    exact,
     find_choice,
-    flag,
-    identifier,
-    label,
-    name,
-    status,
-    statuses,
-    strategy,
-    token,
+    find_exact_choice,
+    format_label,
+    parse_alert_route,
+    parse_flag,
+    parse_identifier,
+    parse_name,
+    parse_status,
+    parse_strategy,
+    parse_token,
+    split_statuses,
 )
-from .retries import max_retries, retry_on
+from .retries import parse_max_retries, parse_retry_on
 
 Values = dict[str, Any]
-Reads = Callable[[str], Values | None]
+ValueParser = Callable[[str], Values | None]
 
 
-def one(field: str, read: Callable[[str], Any] = token) -> Reads:
+def single_parser(field: str, read: Callable[[str], Any] = parse_token) -> ValueParser:
     """Return a reader for one field. The text is parsed without Markdown."""
 
-    def reads(written: str) -> Values | None:
-        value = read(plain(written))
+    def parse(raw: str) -> Values | None:
+        value = read(strip_markdown(raw))
         return None if value is None else {field: value}
 
-    return Reader(field, reads)
+    return FieldParser(field, parse)
 
 
-def option(field: str, kind: Any) -> Reads:
+def choice_parser(field: str, kind: Any) -> ValueParser:
     """Return a reader for a choice, which can stand alone or be marked among the options of the template."""
 
-    def reads(written: str) -> Values | None:
-        value = find_choice(get_args(kind), plain(chosen(written)))
+    def parse(raw: str) -> Values | None:
+        value = find_choice(get_args(kind), strip_markdown(find_selected(raw)))
         return None if value is None else {field: value}
 
-    return Reader(field, reads)
+    return FieldParser(field, parse)
 
 
-def many(field: str, read: Callable[[str], Any] = identifier) -> Reads:
+def list_parser(field: str, read: Callable[[str], Any] = parse_identifier) -> ValueParser:
     """Return a reader for a field with a list."""
 
-    def reads(written: str) -> Values | None:
-        values = [read(each) if each else each for each in listed(written)]
+    def parse(raw: str) -> Values | None:
+        values = [read(entry) if entry else entry for entry in split_list(raw)]
         return None if None in values else {field: values}
 
-    return Reader(field, reads)
+    return FieldParser(field, parse)
 
 
-def derived(written: str) -> Values | None:
+def ignore_value(raw: str) -> Values | None:
     """Ignore a value that the record states elsewhere, or that belongs to the document's title block."""
     return {}
 
 
-def direction(written: str) -> Values | None:
+def parse_direction(raw: str) -> Values | None:
     """Read `consumer → provider`."""
-    sides = re.split(r"\s*(?:→|->|⇒|=>)\s*", brief(written))
-    if len(sides) != 2 or None in map(identifier, sides):
+    sides = re.split(r"\s*(?:→|->|⇒|=>)\s*", to_short_text(raw))
+    if len(sides) != 2 or None in map(parse_identifier, sides):
         return None
-    return {key: found for key, side in zip(("consumer", "provider"), sides, strict=True) if (found := name(side))}
+    return {
+        key: system for key, side in zip(("consumer", "provider"), sides, strict=True) if (system := parse_name(side))
+    }
 
 
-def idempotency(written: str) -> Values | None:
+def parse_idempotency(raw: str) -> Values | None:
     """Read `YES — use Idempotency-Key header`."""
-    words = r"(YES|NO|—|-)?(?:,?\s*(?:—\s+|-\s+|\()?(?:use|via|with)\s+(?:an? |the )?(.*?)(?: header)?\)?)?"
-    found = re.fullmatch(words, chosen(written).strip(), re.IGNORECASE | re.DOTALL)
-    if not found or (found[2] and identifier(found[2]) is None):
+    pattern = r"(YES|NO|—|-)?(?:,?\s*(?:—\s+|-\s+|\()?(?:use|via|with)\s+(?:an? |the )?(.*?)(?: header)?\)?)?"
+    match = re.fullmatch(pattern, find_selected(raw).strip(), re.IGNORECASE | re.DOTALL)
+    if not match or (match[2] and parse_identifier(match[2]) is None):
         return None
-    answer = {"yes": True, "no": False}.get((found[1] or "").lower())
-    return {"idempotent": answer, "idempotency_header": plain(found[2] or "")}
+    answer = {"yes": True, "no": False}.get((match[1] or "").lower())
+    return {"idempotent": answer, "idempotency_header": strip_markdown(match[2] or "")}
 
 
-def endpoint(written: str) -> Values | None:
+def parse_endpoint(raw: str) -> Values | None:
     """Read `POST /payments/{id}`."""
-    line = written[1:-1] if written.startswith("`") and written.endswith("`") else written
+    line = raw[1:-1] if raw.startswith("`") and raw.endswith("`") else raw
     verb, _, path = line.partition(" ")
     method = verb.upper() if verb.upper() in get_args(contracts.Method) else None
-    if (method is None and verb != "—") or identifier(line) is None:
+    if (method is None and verb != "—") or parse_identifier(line) is None:
         return None
     if host := re.match(r"https?://[^/\s]+", path):
-        left = f"{host[0]} (write it under Base URLs, with its environment)"
-        return Told({"method": method, "path": plain(path[host.end() :]) or "/"}, left=left)
-    return {"method": method, "path": None if path.strip() == "—" else plain(path)}
+        left_out = f"{host[0]} (write it under Base URLs, with its environment)"
+        return AnnotatedValues({"method": method, "path": strip_markdown(path[host.end() :]) or "/"}, left_out=left_out)
+    return {"method": method, "path": None if path.strip() == "—" else strip_markdown(path)}
 
 
-def tool_and_dashboard(written: str) -> Values | None:
+def parse_tool_and_dashboard(raw: str) -> Values | None:
     """Read `Tempo — dashboard: https://…`."""
-    tool, _, address = written.partition(" — dashboard: ")
-    return {"tool": None if tool == "—" else plain(tool), "dashboard_url": url(plain(address))}
+    tool, _, address = raw.partition(" — dashboard: ")
+    return {"tool": None if tool == "—" else strip_markdown(tool), "dashboard_url": to_url(strip_markdown(address))}
 
 
-def headers_passed(written: str) -> Values | None:
+def parse_forwarded_headers(raw: str) -> Values | None:
     """Read `X-Request-ID and traceparent headers forwarded`."""
-    text = re.sub(r"(?<=\S)\s+headers(?: are)? forwarded$", "", written)
-    return many("headers")(re.sub(r"(?<=\S)\s+and\s+", ", ", text) if text != written else text)
+    text = re.sub(r"(?<=\S)\s+headers(?: are)? forwarded$", "", raw)
+    return list_parser("headers")(re.sub(r"(?<=\S)\s+and\s+", ", ", text) if text != raw else text)
 
 
-PAIRS: dict[str, dict[str, tuple[str, Reads]]] = {
+PAIRS: dict[str, dict[str, tuple[str, ValueParser]]] = {
     "cover": {
-        "project": ("overview", one("project")),
-        **dict.fromkeys(("integration", "version", "date", "author", "status", "reviewers"), ("", derived)),
+        "project": ("overview", single_parser("project")),
+        **dict.fromkeys(("integration", "version", "date", "author", "status", "reviewers"), ("", ignore_value)),
     },
     "overview": {
-        "integration name": ("", derived),
-        "project": ("overview", one("project")),
-        "type": ("overview", option("type", overview.IntegrationType)),
-        "business purpose": ("overview", one("purpose")),
-        "criticality": ("overview", option("criticality", overview.Criticality)),
-        "impact if down": ("overview", one("impact_if_down")),
-        "acceptable downtime": ("sla", measured(ServiceLevels, "rto")),
-        "max data loss": ("sla", measured(ServiceLevels, "rpo")),
-        "availability": ("sla", measured(ServiceLevels, "availability_percent")),
-        "latency p99": ("sla", measured(ServiceLevels, "latency_p99_ms")),
-        "error rate": ("sla", measured(ServiceLevels, "error_rate_percent")),
-        "support hours": ("sla", one("support_hours")),
-        "parties": ("", derived),
+        "integration name": ("", ignore_value),
+        "project": ("overview", single_parser("project")),
+        "type": ("overview", choice_parser("type", overview.IntegrationType)),
+        "business purpose": ("overview", single_parser("purpose")),
+        "criticality": ("overview", choice_parser("criticality", overview.Criticality)),
+        "impact if down": ("overview", single_parser("impact_if_down")),
+        "acceptable downtime": ("sla", build_field_parser(ServiceLevels, "rto")),
+        "max data loss": ("sla", build_field_parser(ServiceLevels, "rpo")),
+        "availability": ("sla", build_field_parser(ServiceLevels, "availability_percent")),
+        "latency p99": ("sla", build_field_parser(ServiceLevels, "latency_p99_ms")),
+        "error rate": ("sla", build_field_parser(ServiceLevels, "error_rate_percent")),
+        "support hours": ("sla", single_parser("support_hours")),
+        "parties": ("", ignore_value),
     },
-    "topology": {label(each): ("topology", one(each)) for each in topology.Topology.model_fields},
+    "topology": {format_label(field): ("topology", single_parser(field)) for field in topology.Topology.model_fields},
     "contract": {
-        "protocol": ("contract", option("protocol", contracts.Protocol)),
-        "direction": ("contract", direction),
-        "idempotency": ("contract", idempotency),
+        "protocol": ("contract", choice_parser("protocol", contracts.Protocol)),
+        "direction": ("contract", parse_direction),
+        "idempotency": ("contract", parse_idempotency),
         **{
-            label(each): ("contract.definition", one(each))
-            for each in ("exchange", "routing_key", "file_pattern", "file_encoding", "location", "schedule")
+            format_label(field): ("contract.definition", single_parser(field))
+            for field in ("exchange", "routing_key", "file_pattern", "file_encoding", "location", "schedule")
         },
         **{
-            label(each): ("contract.definition", one(each, functools.partial(exact, kind)))
-            for each, kind in (
+            format_label(field): (
+                "contract.definition",
+                single_parser(field, functools.partial(find_exact_choice, kind)),
+            )
+            for field, kind in (
                 ("exchange_type", contracts.ExchangeType),
                 ("file_format", contracts.FileFormat),
                 ("delimiter", contracts.Delimiter),
             )
         },
-        "expected load": ("contract", measured(contracts.Contract, "expected_requests_per_minute")),
+        "expected load": ("contract", build_field_parser(contracts.Contract, "expected_requests_per_minute")),
     },
     "operation": {
-        "endpoint": ("operation", endpoint),
-        "summary": ("operation", one("summary")),
+        "endpoint": ("operation", parse_endpoint),
+        "summary": ("operation", single_parser("summary")),
     },
     "retry": {
-        "max retries": ("retry", lambda written: max_retries(brief(written))),
-        "retry on": ("retry", lambda written: retry_on(brief(written))),
-        "strategy": ("retry", lambda written: strategy(brief(written))),
-        "delays": ("retry", waits("delays_ms")),
-        "listed delays": ("retry", waits("listed")),
-        "base delay": ("retry", measured(Retry, "base_delay_ms")),
-        "multiplier": ("retry", measured(Retry, "multiplier")),
-        "longest delay": ("retry", measured(Retry, "max_delay_ms")),
-        "timeout per attempt": ("retry", measured(Retry, "attempt_timeout_ms")),
+        "max retries": ("retry", lambda raw: parse_max_retries(to_short_text(raw))),
+        "retry on": ("retry", lambda raw: parse_retry_on(to_short_text(raw))),
+        "strategy": ("retry", lambda raw: parse_strategy(to_short_text(raw))),
+        "delays": ("retry", build_delays_parser("delays_ms")),
+        "listed delays": ("retry", build_delays_parser("listed")),
+        "base delay": ("retry", build_field_parser(Retry, "base_delay_ms")),
+        "multiplier": ("retry", build_field_parser(Retry, "multiplier")),
+        "longest delay": ("retry", build_field_parser(Retry, "max_delay_ms")),
+        "timeout per attempt": ("retry", build_field_parser(Retry, "attempt_timeout_ms")),
     },
     "breaker": {
-        "failure threshold": ("circuit_breaker", breaker_threshold),
-        "minimum calls": ("circuit_breaker", measured(CircuitBreaker, "minimum_calls")),
-        "open duration": ("circuit_breaker", measured(CircuitBreaker, "open_seconds")),
-        "half-open test": ("circuit_breaker", measured(CircuitBreaker, "half_open_calls")),
-        "alert on": ("circuit_breaker", open_for),
+        "failure threshold": ("circuit_breaker", parse_breaker_threshold),
+        "minimum calls": ("circuit_breaker", build_field_parser(CircuitBreaker, "minimum_calls")),
+        "open duration": ("circuit_breaker", build_field_parser(CircuitBreaker, "open_seconds")),
+        "half-open test": ("circuit_breaker", build_field_parser(CircuitBreaker, "half_open_calls")),
+        "alert on": ("circuit_breaker", parse_open_duration),
     },
     "event": {
-        "type": ("event", one("type")),
-        "source": ("event", one("source")),
-        "subject": ("event", one("subject")),
-        "published by": ("event", one("published_by", name)),
-        "consumed by": ("event", many("consumed_by", name)),
+        "type": ("event", single_parser("type")),
+        "source": ("event", single_parser("source")),
+        "subject": ("event", single_parser("subject")),
+        "published by": ("event", single_parser("published_by", parse_name)),
+        "consumed by": ("event", list_parser("consumed_by", parse_name)),
     },
     "deduplication": {
-        "strategy": ("deduplication", option("strategy", DeduplicationStrategy)),
-        "store": ("deduplication", one("store")),
-        "deduplication window": ("deduplication", measured(Deduplication, "window")),
-        "notes": ("deduplication", one("notes")),
+        "strategy": ("deduplication", choice_parser("strategy", DeduplicationStrategy)),
+        "store": ("deduplication", single_parser("store")),
+        "deduplication window": ("deduplication", build_field_parser(Deduplication, "window")),
+        "notes": ("deduplication", single_parser("notes")),
     },
     "consistency": {
-        "model": ("consistency", option("model", ConsistencyModel)),
-        "acceptable lag": ("consistency", measured(Consistency, "max_lag_seconds")),
-        "notes": ("consistency", one("notes")),
+        "model": ("consistency", choice_parser("model", ConsistencyModel)),
+        "acceptable lag": ("consistency", build_field_parser(Consistency, "max_lag_seconds")),
+        "notes": ("consistency", single_parser("notes")),
     },
-    "saga": {"orchestrator": ("saga", one("orchestrator"))},
+    "saga": {"orchestrator": ("saga", single_parser("orchestrator"))},
     "pact": {
-        **dict.fromkeys(("consumer-driven contracts", "provider verification"), ("", derived)),
-        "pact broker": ("testing.pact", one("broker_url", url)),
-        "consumer": ("testing.pact", one("consumer")),
-        "provider": ("testing.pact", one("provider")),
+        **dict.fromkeys(("consumer-driven contracts", "provider verification"), ("", ignore_value)),
+        "pact broker": ("testing.pact", single_parser("broker_url", to_url)),
+        "consumer": ("testing.pact", single_parser("consumer")),
+        "provider": ("testing.pact", single_parser("provider")),
     },
     "tracing": {
-        "trace id propagation": ("monitoring.tracing", headers_passed),
-        "sampling rate": ("monitoring.tracing", sampling),
-        "tracing tool": ("monitoring.tracing", tool_and_dashboard),
-        "dashboard": ("monitoring.tracing", one("dashboard_url", url)),
+        "trace id propagation": ("monitoring.tracing", parse_forwarded_headers),
+        "sampling rate": ("monitoring.tracing", parse_sampling),
+        "tracing tool": ("monitoring.tracing", parse_tool_and_dashboard),
+        "dashboard": ("monitoring.tracing", single_parser("dashboard_url", to_url)),
     },
-    "routes": {"automatic roll-back": ("monitoring", one("roll_back_on_alert", flag))},
+    "routes": {"automatic roll-back": ("monitoring", single_parser("roll_back_on_alert", parse_flag))},
 }
 """The meaning of the labels in each section: the part that the value belongs to, and its reader."""
 
-TABLES: dict[str, tuple[str, dict[str, Reads]]] = {
+TABLES: dict[str, tuple[str, dict[str, ValueParser]]] = {
     "overview": (
         "parties",
         {
-            "party": option("role", CHOICES["role"]),
-            "system": one("system", name),
-            "team": one("team", name),
-            "contact": one("contact"),
+            "party": choice_parser("role", CHOICES["role"]),
+            "system": single_parser("system", parse_name),
+            "team": single_parser("team", parse_name),
+            "contact": single_parser("contact"),
         },
     ),
     "links": (
         "overview.links",
-        {"link": one("title"), "kind": option("kind", overview.LinkKind), "address": one("url", url)},
+        {
+            "link": single_parser("title"),
+            "kind": choice_parser("kind", overview.LinkKind),
+            "address": single_parser("url", to_url),
+        },
     ),
-    "base urls": ("contract.base_urls", {"environment": one("environment", name), "url": one("url")}),
+    "base urls": (
+        "contract.base_urls",
+        {"environment": single_parser("environment", parse_name), "url": single_parser("url")},
+    ),
     "operation": (
         "operation.headers",
-        {"header": one("name"), "value": one("value"), "required": one("required", flag)},
+        {
+            "header": single_parser("name"),
+            "value": single_parser("value"),
+            "required": single_parser("required", parse_flag),
+        },
     ),
     "message headers": (
         "contract.definition.message_headers",
-        {"message header": one("name"), "value": one("value"), "required": one("required", flag)},
+        {
+            "message header": single_parser("name"),
+            "value": single_parser("value"),
+            "required": single_parser("required", parse_flag),
+        },
     ),
     "errors": (
         "contract.errors",
         {
-            "http status": one("status", status),
-            "error code": one("code"),
-            "consumer action": option("action", contracts.ErrorAction),
-            "notes": one("notes"),
+            "http status": single_parser("status", parse_status),
+            "error code": single_parser("code"),
+            "consumer action": choice_parser("action", contracts.ErrorAction),
+            "notes": single_parser("notes"),
         },
     ),
     "topics": (
         "topics",
         {
-            "topic/queue": one("name", identifier),
-            "kind": option("kind", topics.TopicKind),
-            "broker": one("broker", identifier),
-            "partitions": measured(topics.Topic, "partitions"),
-            "replicas": measured(topics.Topic, "replication_factor"),
-            "retention": measured(topics.Topic, "retention"),
-            "key": one("key", identifier),
-            "consumers": many("consumer_groups"),
-            "producer": one("producer", identifier),
-            "dead letters": one("dead_letter", identifier),
+            "topic/queue": single_parser("name", parse_identifier),
+            "kind": choice_parser("kind", topics.TopicKind),
+            "broker": single_parser("broker", parse_identifier),
+            "partitions": build_field_parser(topics.Topic, "partitions"),
+            "replicas": build_field_parser(topics.Topic, "replication_factor"),
+            "retention": build_field_parser(topics.Topic, "retention"),
+            "key": single_parser("key", parse_identifier),
+            "consumers": list_parser("consumer_groups"),
+            "producer": single_parser("producer", parse_identifier),
+            "dead letters": single_parser("dead_letter", parse_identifier),
         },
     ),
     "ordering": (
         "ordering",
         {
-            "integration": one("topic", identifier),
-            "ordering": option("guarantee", ordering.Guarantee),
-            "scope": one("scope"),
-            "notes": one("notes"),
+            "integration": single_parser("topic", parse_identifier),
+            "ordering": choice_parser("guarantee", ordering.Guarantee),
+            "scope": single_parser("scope"),
+            "notes": single_parser("notes"),
         },
     ),
     "saga": (
         "saga.steps",
         {
-            "step": one("name"),
-            "service": one("service"),
-            "action": one("action"),
-            "compensation": one("compensation"),
-            "notes": one("notes"),
+            "step": single_parser("name"),
+            "service": single_parser("service"),
+            "action": single_parser("action"),
+            "compensation": single_parser("compensation"),
+            "notes": single_parser("notes"),
         },
     ),
     "environments": (
         "testing.environments",
-        {"environment": one("name", name), "purpose": one("purpose"), "trigger": one("trigger")},
+        {
+            "environment": single_parser("name", parse_name),
+            "purpose": single_parser("purpose"),
+            "trigger": single_parser("trigger"),
+        },
     ),
     "scenarios": (
         "testing.scenarios",
-        {"scenario": one("title"), "expected outcome": one("expected"), "verified": one("how_verified")},
+        {
+            "scenario": single_parser("title"),
+            "expected outcome": single_parser("expected"),
+            "verified": single_parser("how_verified"),
+        },
     ),
     "metrics": (
         "monitoring.metrics",
         {
-            "metric": one("name"),
-            "type": option("type", monitoring.MetricType),
-            "alert condition": alert_condition,
-            "severity": option("severity", monitoring.Severity),
+            "metric": single_parser("name"),
+            "type": choice_parser("type", monitoring.MetricType),
+            "alert condition": parse_alert_condition,
+            "severity": choice_parser("severity", monitoring.Severity),
         },
     ),
     "routes": (
         "monitoring.alert_routes",
         {
-            "condition": one("condition"),
-            "alert channel": channel_and_target,
-            "escalation": one("escalation"),
+            "condition": single_parser("condition"),
+            "alert channel": parse_alert_route,
+            "escalation": single_parser("escalation"),
         },
     ),
 }
 """The meaning of the columns of each table, and the list that its rows belong to."""
 
-ROWS: dict[str, dict[str, tuple[str, Reads]]] = {
+ROWS: dict[str, dict[str, tuple[str, ValueParser]]] = {
     "authentication": {
-        "type": ("contract.authentication", option("type", contracts.AuthenticationType)),
-        "header": ("contract.authentication", one("header")),
-        "scopes": ("contract.authentication", many("scopes")),
-        "key rotation": ("contract.authentication", rotation),
-        "token endpoint": ("contract.authentication", one("token_endpoint", lambda text: url(text.split(" (if")[0]))),
-        "token lifetime": ("contract.authentication", measured(contracts.Authentication, "token_lifetime")),
+        "type": ("contract.authentication", choice_parser("type", contracts.AuthenticationType)),
+        "header": ("contract.authentication", single_parser("header")),
+        "scopes": ("contract.authentication", list_parser("scopes")),
+        "key rotation": ("contract.authentication", parse_rotation),
+        "token endpoint": (
+            "contract.authentication",
+            single_parser("token_endpoint", lambda text: to_url(text.split(" (if")[0])),
+        ),
+        "token lifetime": ("contract.authentication", build_field_parser(contracts.Authentication, "token_lifetime")),
     },
     "timeouts": {
-        "connection timeout": ("timeouts", measured(Timeouts, "connect_ms")),
-        "read timeout": ("timeouts", measured(Timeouts, "read_ms")),
-        "total request timeout": ("timeouts", measured(Timeouts, "total_ms")),
+        "connection timeout": ("timeouts", build_field_parser(Timeouts, "connect_ms")),
+        "read timeout": ("timeouts", build_field_parser(Timeouts, "read_ms")),
+        "total request timeout": ("timeouts", build_field_parser(Timeouts, "total_ms")),
     },
     "limits": {
-        "requests per minute": ("rate_limit", measured(RateLimit, "requests_per_minute")),
-        "burst limit": ("rate_limit", measured(RateLimit, "burst_per_second")),
-        "daily quota": ("rate_limit", measured(RateLimit, "daily_quota")),
-        "provider's own limit": ("rate_limit", measured(RateLimit, "provider_requests_per_minute")),
-        "provider's limit is shared": ("rate_limit", one("provider_limit_is_shared", flag)),
+        "requests per minute": ("rate_limit", build_field_parser(RateLimit, "requests_per_minute")),
+        "burst limit": ("rate_limit", build_field_parser(RateLimit, "burst_per_second")),
+        "daily quota": ("rate_limit", build_field_parser(RateLimit, "daily_quota")),
+        "provider's own limit": ("rate_limit", build_field_parser(RateLimit, "provider_requests_per_minute")),
+        "provider's limit is shared": ("rate_limit", single_parser("provider_limit_is_shared", parse_flag)),
     },
 }
 """Tables whose first column contains labels."""
 
 CHANNELS = r"(?:PagerDuty|Slack|E-?mail|Webhook)\b"
-SEVERAL: dict[str, tuple[str, Callable[[str], list[str]]]] = {
+MULTI_VALUE_COLUMNS: dict[str, tuple[str, Callable[[str], list[str]]]] = {
     "routes": ("alert channel", lambda cell: re.split(rf" \+ |(?:,| and| &)\s+(?={CHANNELS})", cell)),
-    "errors": ("http status", lambda cell: each if len(each := statuses(brief(cell))) > 2 else [cell]),
+    "errors": ("http status", lambda cell: codes if len(codes := split_statuses(to_short_text(cell))) > 2 else [cell]),
 }
 """Cells that result in several rows, such as `500, 502, 503` or `PagerDuty checkout + Slack #checkout`. A `+` within a
 name is escaped.
@@ -348,15 +387,15 @@ LIMIT_WINDOWS = {"requests per minute": 60, "burst limit": 1, "daily quota": 86_
 """The time window of each limit in seconds."""
 
 
-def place_of_list(name: str) -> str | None:
+def find_table_for_list(name: str) -> str | None:
     """Return the table that fills the list `name`, such as errors or alert_routes."""
     return next((place for place, (target, _) in TABLES.items() if target.rpartition(".")[2] == name), None)
 
 
-def apart(place: str, head: Sequence[str], cells: Sequence[str]) -> list[tuple[str, ...]]:
+def split_row(place: str, head: Sequence[str], cells: Sequence[str]) -> list[tuple[str, ...]]:
     """Split a row of a table into several if a cell contains values that need separate items in a record."""
-    column, several = SEVERAL.get(place, ("", statuses))
-    at = head.index(column) if column in head else len(cells)
-    if at >= len(cells) or not cells[at]:
+    column, split_cell = MULTI_VALUE_COLUMNS.get(place, ("", split_statuses))
+    index = head.index(column) if column in head else len(cells)
+    if index >= len(cells) or not cells[index]:
         return [tuple(cells)]
-    return [(*cells[:at], each, *cells[at + 1 :]) for each in several(cells[at])]
+    return [(*cells[:index], part, *cells[index + 1 :]) for part in split_cell(cells[index])]

@@ -54,5 +54,5 @@ def open_folder(url: str, client: Client) -> Folder:
     name = archives.clean_path(unquote(location.path)) or "file"
     content = client.get(location.url_of(unquote(location.path)), name, location.accept)
     if archives.is_zip(content):
-        return Folder.of(content, name)
+        return Folder.from_upload(content, name)
     return Folder({name: content}, lambda path: client.find(location.url_of(path), path, location.accept))

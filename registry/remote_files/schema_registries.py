@@ -10,7 +10,7 @@ from urllib.parse import quote, unquote
 from ..importers import Folder
 from ..importers.archives import clean_path
 from ..importers.files import refuse
-from ..importers.fitting import dict_of, list_of, text_of
+from ..importers.fitting import as_dict, as_list, as_text
 from .client import Client
 
 _CONFLUENT = re.compile(r"(.+)/subjects/([^/]+)(?:/versions(?:/([^/]+)(?:/schema)?)?)?")
@@ -56,10 +56,10 @@ def _folder(key: Key, fetch: Callable[[Key], _Schema]) -> Folder:
 
 def _confluent(client: Client, base: str, key: Key) -> _Schema:
     _, subject, version = (quote(each, safe="") for each in key)
-    found = dict_of(client.json(f"{base}/subjects/{subject}/versions/{version}", key[1]))
+    found = as_dict(client.json(f"{base}/subjects/{subject}/versions/{version}", key[1]))
     if not isinstance(found.get("schema"), str):
         refuse("the response contains no schema", "Check that this is the address of a subject.", key[1])
-    kind = text_of(found.get("schemaType")) or "AVRO"
+    kind = as_text(found.get("schemaType")) or "AVRO"
     return _Schema(kind, found["schema"].encode(), _references(found.get("references"), "subject"))
 
 
@@ -70,12 +70,12 @@ def _apicurio(client: Client, base: str, key: Key) -> _Schema:
         metadata = f"/versions/{'branch=latest' if version == 'latest' else version}"
     else:
         metadata = "/meta" if version == "latest" else f"/versions/{version}/meta"
-    found = dict_of(client.json(artifact + metadata, key[1]))
-    if not (number := text_of(found.get("version"))):
+    found = as_dict(client.json(artifact + metadata, key[1]))
+    if not (number := as_text(found.get("version"))):
         refuse("the response names no version", "Check that this is the address of an artifact.", key[1])
     exact = f"{artifact}/versions/{quote(number, safe='')}"
     return _Schema(
-        text_of(found.get("artifactType") or found.get("type")),
+        as_text(found.get("artifactType") or found.get("type")),
         client.get(f"{exact}/content" if is_third else exact, key[1]),
         _references(client.json(f"{exact}/references", key[1]), "artifactId"),
     )
@@ -83,10 +83,10 @@ def _apicurio(client: Client, base: str, key: Key) -> _Schema:
 
 def _references(stated: Any, name_field: str) -> dict[str, Key]:
     return {
-        text_of(each.get("name")): (
-            text_of(each.get("groupId")) or "default",
-            text_of(each.get(name_field)),
-            text_of(each.get("version")) or "latest",
+        as_text(each.get("name")): (
+            as_text(each.get("groupId")) or "default",
+            as_text(each.get(name_field)),
+            as_text(each.get("version")) or "latest",
         )
-        for each in map(dict_of, list_of(stated))
+        for each in map(as_dict, as_list(stated))
     }

@@ -7,7 +7,7 @@ import pytest
 from console.authoring.import_preview import suggested
 from registry import names
 from registry.importers import read
-from registry.importers.fitting import kebab, slug
+from registry.importers.fitting import to_kebab_case, to_slug
 
 
 @pytest.mark.parametrize(
@@ -33,9 +33,13 @@ def test_a_name_is_spelled_in_plain_letters_or_not_at_all(title: str, name: str)
 def test_files_and_forms_spell_alike() -> None:
     for title in ("Füllstände Köln", "Große Straße", "Заказы и платежи"):
         for form in ("NFC", "NFD"):
-            assert slug(unicodedata.normalize(form, title)) == suggested(title)
-    assert kebab("préparerTournée") == kebab(unicodedata.normalize("NFD", "préparerTournée")) == "preparer-tournee"
-    assert slug("在庫") is None
+            assert to_slug(unicodedata.normalize(form, title)) == suggested(title)
+    assert (
+        to_kebab_case("préparerTournée")
+        == to_kebab_case(unicodedata.normalize("NFD", "préparerTournée"))
+        == "preparer-tournee"
+    )
+    assert to_slug("在庫") is None
 
 
 def test_an_imported_api_keeps_its_letters() -> None:

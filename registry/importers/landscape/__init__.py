@@ -17,17 +17,17 @@ CATALOGS = (".yaml", ".yml", ".json")
 def read(content: bytes, filename: str, systems: Mapping[str, str], teams: Mapping[str, str]) -> Landscape:
     """Read a file or zip archive. `systems` and `teams` are the known names by slug. Raises InvalidRecord."""
     landscape = Landscape(Names(systems), Names(teams))
-    files = archives.unpacked(content) if archives.is_zip(content) else {}
+    files = archives.unpack(content) if archives.is_zip(content) else {}
     folder = Folder(files if files and not tables.is_workbook(files) else {filename: content})
-    catalogs, found = [], list[tables.Table]()
-    for path, each in sorted(folder.files.items()):
+    catalogs, all_tables = [], list[tables.Table]()
+    for path, file_content in sorted(folder.files.items()):
         is_alone, name = path == folder.main, path.lower()
-        if (is_alone or name.endswith(CATALOGS)) and backstage.is_catalog(each):
+        if (is_alone or name.endswith(CATALOGS)) and backstage.is_catalog(file_content):
             catalogs.append(path)
         elif name.endswith(SHEETS) or (is_alone and not name.endswith(CATALOGS)):
             with in_file(path):
-                found += tables.tables_in(each, path, landscape)
-    sheets.read(found, landscape)
+                all_tables += tables.read_tables(file_content, path, landscape)
+    sheets.read(all_tables, landscape)
     backstage.read(folder, catalogs, landscape)
     if not (landscape.systems or landscape.teams):
         for text, places in list(landscape.notes.items())[-1:]:

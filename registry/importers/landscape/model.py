@@ -10,7 +10,7 @@ from ...record import characters
 from ...record.base import is_slug
 from ..base import Description
 from ..files import refuse
-from ..fitting import line
+from ..fitting import to_line
 
 MAX_INTEGRATIONS = 1_000
 MAX_NAMES = 2_000
@@ -26,16 +26,16 @@ class Place(NamedTuple):
         return ", ".join(filter(None, self))
 
 
-def squashed(name: str) -> str:
+def normalize_name(name: str) -> str:
     """Return what all spellings of a name have in common: Web Shop, web-shop and WebShop are the same."""
     return re.sub(r"[\W_]", "", (names.spelled(name) or name).casefold())
 
 
-def title(value: Any) -> str:
-    return characters.remove_hidden(line(value, 200) or "")
+def to_title(value: Any) -> str:
+    return characters.remove_hidden(to_line(value, 200) or "")
 
 
-def slug_of(name: str, place: Place) -> str:
+def require_slug(name: str, place: Place) -> str:
     slug = name if is_slug(name) else names.slug(name)
     if not slug:
         refuse(
@@ -49,18 +49,22 @@ def slug_of(name: str, place: Place) -> str:
 class Names:
     """Finds the slug of a system or team by any spelling of its slug or name."""
 
-    def __init__(self, known: Mapping[str, str]) -> None:
-        self._known = set(known)
-        self._by_slug = {squashed(slug): slug for slug in known}
-        self._by_name = {squashed(name): slug for slug, name in known.items()}
+    def __init__(self, names_by_slug: Mapping[str, str]) -> None:
+        self._slugs = set(names_by_slug)
+        self._by_slug = {normalize_name(slug): slug for slug in names_by_slug}
+        self._by_name = {normalize_name(name): slug for slug, name in names_by_slug.items()}
 
     def find(self, name: str) -> str | None:
-        return name if name in self._known else self._by_slug.get(squashed(name)) or self._by_name.get(squashed(name))
+        return (
+            name
+            if name in self._slugs
+            else self._by_slug.get(normalize_name(name)) or self._by_name.get(normalize_name(name))
+        )
 
     def add(self, name: str, place: Place, identifier: str = "") -> str:
-        slug = self.find(identifier or name) or slug_of(identifier or name, place)
-        self._by_slug.setdefault(squashed(slug), slug)
-        self._by_name.setdefault(squashed(name), slug)
+        slug = self.find(identifier or name) or require_slug(identifier or name, place)
+        self._by_slug.setdefault(normalize_name(slug), slug)
+        self._by_name.setdefault(normalize_name(name), slug)
         return slug
 
 
@@ -101,25 +105,29 @@ class Landscape:
         self, consumers: list[str], providers: list[str], place: Place, name: str = "", identifier: str = ""
     ) -> NewIntegration:
         """Return the integration with this name, or else the one between these systems."""
-        slug = slug_of(identifier or name or f"{consumers[0][:48]}-to-{providers[0][:48]}", place)
-        name = name or title(f"{self.systems[consumers[0]]['name']} to {self.systems[providers[0]]['name']}")
-        found = self.integrations.setdefault(slug, NewIntegration(name, place))
+        slug = require_slug(identifier or name or f"{consumers[0][:48]}-to-{providers[0][:48]}", place)
+        name = name or to_title(f"{self.systems[consumers[0]]['name']} to {self.systems[providers[0]]['name']}")
+        integration = self.integrations.setdefault(slug, NewIntegration(name, place))
         parties = dict.fromkeys(consumers, "consumer") | dict.fromkeys(providers, "provider")
-        if found.parties and found.parties != parties:
-            self.note(place, f"{found.name} is named again with other systems. They are joined in one integration.")
-        found.parties |= parties | found.parties
+        if integration.parties and integration.parties != parties:
+            self.note(
+                place, f"{integration.name} is named again with other systems. They are joined in one integration."
+            )
+        integration.parties |= parties | integration.parties
         _check_count(len(self.integrations), MAX_INTEGRATIONS, "integrations", place)
-        return found
+        return integration
 
     def fill(self, target: dict[str, Any], values: Mapping[str, Any], name: str, place: Place) -> None:
         """Add values. The first one of a field is kept."""
-        for each, value in values.items():
-            if value and target.setdefault(each, value) != value:
-                self.note(place, f"{name} already has another {each}. The first one is kept.")
+        for field_name, value in values.items():
+            if value and target.setdefault(field_name, value) != value:
+                self.note(place, f"{name} already has another {field_name}. The first one is kept.")
 
-    def _add(self, kept: dict[str, dict[str, str]], slug: str, name: str, place: Place, values: dict[str, str]) -> str:
-        self.fill(kept.setdefault(slug, {"name": title(name)}), values, slug, place)
-        _check_count(len(kept), MAX_NAMES, "systems or teams", place)
+    def _add(
+        self, entries: dict[str, dict[str, str]], slug: str, name: str, place: Place, values: dict[str, str]
+    ) -> str:
+        self.fill(entries.setdefault(slug, {"name": to_title(name)}), values, slug, place)
+        _check_count(len(entries), MAX_NAMES, "systems or teams", place)
         return slug
 
 

@@ -7,16 +7,26 @@ from collections.abc import Iterator
 
 from ...record.base import MAX_LIST_LENGTH
 from ..files import refuse
-from ..fitting import line, unique
+from ..fitting import make_unique, to_line
 from . import spellings
-from .model import Landscape, NewIntegration, Place, title
-from .spellings import choice, column_of, header_score
+from .model import Landscape, NewIntegration, Place, to_title
+from .spellings import identify_column, match_choice, score_header
 from .tables import MAX_TITLE_ROWS, Table
 
 Row = defaultdict[str, str]
 MAX_SYSTEMS_IN_CELL = 30
-OF_SYSTEMS = ("system", "name", "id", "description", "team", "contact")
-OF_INTEGRATIONS = ("integration", "name", "id", "description", "protocol", "type", "criticality", "project", "topic")
+SYSTEM_COLUMNS = ("system", "name", "id", "description", "team", "contact")
+INTEGRATION_COLUMNS = (
+    "integration",
+    "name",
+    "id",
+    "description",
+    "protocol",
+    "type",
+    "criticality",
+    "project",
+    "topic",
+)
 PAIRS = (("consumer", "provider"), ("source", "target"))
 HEADER_FIX = "Name the columns Consumer and Provider, or Source and Target. For a list of systems, name one System."
 DIRECTION = (
@@ -30,32 +40,32 @@ _REMARK = re.compile(r"(?:(?:grand |sub)?totals?|sum|summe|gesamt)[\s:\d]*|(?:# 
 
 def read(tables: list[Table], landscape: Landscape) -> None:
     """Systems are read first, so that integrations can use their names and IDs."""
-    starts = [_header_index(each) for each in tables]
-    if tables and all(each is None for each in starts):
+    starts = [_find_header(table) for table in tables]
+    if tables and all(start is None for start in starts):
         refuse(f"has no known header in its first {MAX_TITLE_ROWS} rows", HEADER_FIX, tables[0].place.file)
     rows: list[tuple[Place, Row]] = []
     for table, start in zip(tables, starts, strict=True):
         if start is not None:
-            rows += _rows(table, start, landscape)
+            rows += _read_rows(table, start, landscape)
         elif table.rows:
             landscape.note(table.place, f"This sheet has no known header, and is not imported. {HEADER_FIX}")
-    for place, row in sorted(rows, key=lambda each: _is_integration(each[1])):
-        (_integration if _is_integration(row) else _system)(row, place, landscape)
+    for place, row in sorted(rows, key=lambda entry: _is_integration(entry[1])):
+        (_add_integration if _is_integration(row) else _add_system)(row, place, landscape)
 
 
 def _is_integration(row: Row) -> bool:
     return "consumer" in row or "source" in row
 
 
-def _header_index(table: Table) -> int | None:
-    scores = [min(header_score(cells), 2) for _, cells in table.rows[:MAX_TITLE_ROWS]]
+def _find_header(table: Table) -> int | None:
+    scores = [min(score_header(cells), 2) for _, cells in table.rows[:MAX_TITLE_ROWS]]
     widths = [sum(map(bool, cells)) for _, cells in table.rows[:MAX_TITLE_ROWS]]
     # A single known word above a wider table is its title.
     ranks = [score if width > 1 or max(widths) == 1 else 0 for score, width in zip(scores, widths, strict=True)]
     return ranks.index(max(ranks)) if any(ranks) else None
 
 
-def _rows(table: Table, start: int, landscape: Landscape) -> Iterator[tuple[Place, Row]]:
+def _read_rows(table: Table, start: int, landscape: Landscape) -> Iterator[tuple[Place, Row]]:
     """Yield the rows below a header. Another header may follow an empty row."""
     header: list[str] = []
     columns: dict[str, int] = {}
@@ -64,17 +74,19 @@ def _rows(table: Table, start: int, landscape: Landscape) -> Iterator[tuple[Plac
         if sum(map(bool, cells)) > 1:
             landscape.note(place, "Rows above the header are not imported.")
     for place, cells in table.rows[start:]:
-        filled = [each for each in cells if each]
-        if not header or (is_after_gap and header_score(cells) > max(1, len(filled) / 2)):
-            header, columns = cells, _columns(cells, place, landscape)
+        filled = [cell for cell in cells if cell]
+        if not header or (is_after_gap and score_header(cells) > max(1, len(filled) / 2)):
+            header, columns = cells, _map_columns(cells, place, landscape)
         elif filled and cells != header:
             if _REMARK.fullmatch(filled[0]) or (
                 len(filled) == 1 < len(columns) and _is_sentence(filled[0], is_after_gap)
             ):
-                landscape.note(place, f"“{line(filled[0], 60)}” looks like a heading or remark, and is not imported.")
+                landscape.note(
+                    place, f"“{to_line(filled[0], 60)}” looks like a heading or remark, and is not imported."
+                )
             else:
                 _check_width(cells, header, place, table, landscape)
-                yield place, _values(cells, columns, place)
+                yield place, _build_row(cells, columns, place)
         is_after_gap = not filled
 
 
@@ -93,7 +105,7 @@ def _check_width(cells: list[str], header: list[str], place: Place, table: Table
         landscape.note(place, "Cells in a column without a header are not imported.")
 
 
-def _values(cells: list[str], columns: dict[str, int], place: Place) -> Row:
+def _build_row(cells: list[str], columns: dict[str, int], place: Place) -> Row:
     row: Row = defaultdict(str)
     for name, index in columns.items():
         cell = cells[index] if index < len(cells) else ""
@@ -103,83 +115,85 @@ def _values(cells: list[str], columns: dict[str, int], place: Place) -> Row:
     return row
 
 
-def _columns(header: list[str], place: Place, landscape: Landscape) -> dict[str, int]:
-    named = [column_of(each) for each in header]
-    pair = next((each for each in PAIRS if set(each) <= set(named)), ())
+def _map_columns(header: list[str], place: Place, landscape: Landscape) -> dict[str, int]:
+    meanings = [identify_column(heading) for heading in header]
+    pair = next((sides for sides in PAIRS if set(sides) <= set(meanings)), ())
     if not pair and (
-        "system" not in named and ("name" not in named or {"protocol", *PAIRS[0], *PAIRS[1]} & set(named))
+        "system" not in meanings and ("name" not in meanings or {"protocol", *PAIRS[0], *PAIRS[1]} & set(meanings))
     ):
         refuse(f"{place.position}: the header doesn't name both sides of an integration", HEADER_FIX, place.file)
-    wanted = (*pair, *(f"{each} team" for each in pair), *OF_INTEGRATIONS) if pair else OF_SYSTEMS
+    supported = (*pair, *(f"{side} team" for side in pair), *INTEGRATION_COLUMNS) if pair else SYSTEM_COLUMNS
     columns: dict[str, int] = {}
-    for index, (name, heading) in enumerate(zip(named, header, strict=True)):
+    for index, (name, heading) in enumerate(zip(meanings, header, strict=True)):
         if name in pair and name in columns:
             refuse(f"{place.position}: two columns name the {name}", "Rename or remove one.", place.file)
-        if name in wanted and name not in columns:
+        if name in supported and name not in columns:
             columns[name] = index
         elif heading:
-            landscape.note(place, f"The column “{line(heading, 60)}” is not imported.")
+            landscape.note(place, f"The column “{to_line(heading, 60)}” is not imported.")
     if "source" in columns:
         landscape.note(place, DIRECTION)
     return columns
 
 
-def _identifier(row: Row) -> str:
+def _get_identifier(row: Row) -> str:
     """A running number would make a poor address."""
     return row["id"] if any(map(str.isalpha, row["id"])) else ""
 
 
-def _system(row: Row, place: Place, landscape: Landscape) -> None:
-    name = row["name"] or row["system"] or _identifier(row)
+def _add_system(row: Row, place: Place, landscape: Landscape) -> None:
+    name = row["name"] or row["system"] or _get_identifier(row)
     if not name:
         landscape.note(place, "This row names no system, and is not imported.")
         return
     if row["contact"] and not row["team"]:
         landscape.note(place, "A contact without a team is not imported.")
-    team = landscape.team(row["team"], place, contact=title(row["contact"]))
-    slug = landscape.system(name, place, _identifier(row) or row["system"], description=row["description"], team=team)
+    team = landscape.team(row["team"], place, contact=to_title(row["contact"]))
+    slug = landscape.system(
+        name, place, _get_identifier(row) or row["system"], description=row["description"], team=team
+    )
     if row["id"]:
         landscape.system_names.add(row["id"], place, slug)
 
 
-def _integration(row: Row, place: Place, landscape: Landscape) -> None:
-    protocol, kind, criticality = _choices(row, place, landscape)
+def _add_integration(row: Row, place: Place, landscape: Landscape) -> None:
+    protocol, kind, criticality = _read_choices(row, place, landscape)
     sides = PAIRS[0] if "consumer" in row else PAIRS[1][:: -1 if kind in ("asynchronous", "file_based") else 1]
-    if missing := [each for each in sides if not row[each].strip(",; \n")]:
+    if missing := [side for side in sides if not row[side].strip(",; \n")]:
         landscape.note(place, f"This row has no {missing[0]}, and is not imported.")
         return
-    consumers, providers = (_systems(row[each], row[f"{each} team"], place, landscape) for each in sides)
+    consumers, providers = (_add_systems(row[side], row[f"{side} team"], place, landscape) for side in sides)
     if set(consumers) & set(providers):
         landscape.note(place, "This row has the same system on both sides, and is not imported.")
         return
-    made = landscape.integration(
-        consumers, providers, place, title(row["integration"] or row["name"]), _identifier(row)
+    integration = landscape.integration(
+        consumers, providers, place, to_title(row["integration"] or row["name"]), _get_identifier(row)
     )
     overview = {
         "type": kind,
         "criticality": criticality,
         "purpose": row["description"],
-        "project": title(row["project"]),
+        "project": to_title(row["project"]),
     }
-    landscape.fill(made.document.setdefault("overview", {}), overview, made.name, place)
+    landscape.fill(integration.document.setdefault("overview", {}), overview, integration.name, place)
     if protocol not in ("", "events"):
-        _add_contracts(made, protocol, consumers, providers)
-    topic = {"name": line(row["topic"]), "producer": providers[0]}
-    if row["topic"] and topic not in made.document.setdefault("topics", []):
-        made.document["topics"].append(topic)
+        _add_contracts(integration, protocol, consumers, providers)
+    topic = {"name": to_line(row["topic"]), "producer": providers[0]}
+    if row["topic"] and topic not in integration.document.setdefault("topics", []):
+        integration.document["topics"].append(topic)
 
 
-def _choices(row: Row, place: Place, landscape: Landscape) -> tuple[str, str, str]:
+def _read_choices(row: Row, place: Place, landscape: Landscape) -> tuple[str, str, str]:
     """Return the protocol, type and criticality. People put protocols and types in either column."""
     protocols, types = (
-        {each: choice(row[each], words) for each in ("protocol", "type")}
-        for words in (spellings.PROTOCOLS, spellings.TYPES)
+        {column: match_choice(row[column], meanings) for column in ("protocol", "type")}
+        for meanings in (spellings.PROTOCOLS, spellings.TYPES)
     )
     protocol, criticality = (
         protocols["protocol"] or protocols["type"],
-        choice(row["criticality"], spellings.CRITICALITIES),
+        match_choice(row["criticality"], spellings.CRITICALITIES),
     )
-    for name, found, valid in (
+    for name, meaning, valid in (
         (
             "protocol",
             protocols["protocol"] or types["protocol"],
@@ -188,30 +202,34 @@ def _choices(row: Row, place: Place, landscape: Landscape) -> tuple[str, str, st
         ("type", protocols["type"] or types["type"], "synchronous, asynchronous, bidirectional or file-based"),
         ("criticality", criticality, "critical, high, medium or low"),
     ):
-        if row[name] and not found:
-            landscape.note(place, f"The {name} “{line(row[name], 60)}” is unknown, and is left empty. Write {valid}.")
+        if row[name] and not meaning:
+            landscape.note(
+                place, f"The {name} “{to_line(row[name], 60)}” is unknown, and is left empty. Write {valid}."
+            )
     return protocol, types["type"] or types["protocol"] or spellings.TYPE_OF_PROTOCOL.get(protocol, ""), criticality
 
 
-def _systems(cell: str, team: str, place: Place, landscape: Landscape) -> list[str]:
-    named = (
+def _add_systems(cell: str, team: str, place: Place, landscape: Landscape) -> list[str]:
+    names = (
         [cell]
         if landscape.system_names.find(cell)
-        else [each.strip() for each in re.split("[,;\n]", cell) if each.strip()]
+        else [part.strip() for part in re.split("[,;\n]", cell) if part.strip()]
     )
-    if len(named) > MAX_SYSTEMS_IN_CELL:
+    if len(names) > MAX_SYSTEMS_IN_CELL:
         refuse(
             f"{place.position}: a cell names more than {MAX_SYSTEMS_IN_CELL} systems", "Use several rows.", place.file
         )
-    if len(named) > 1:
-        landscape.note(place, f"“{line(cell, 60)}” is read as {len(named)} systems.")
-    return [landscape.system(each, place, team=landscape.team(team, place)) for each in named]
+    if len(names) > 1:
+        landscape.note(place, f"“{to_line(cell, 60)}” is read as {len(names)} systems.")
+    return [landscape.system(name, place, team=landscape.team(team, place)) for name in names]
 
 
-def _add_contracts(made: NewIntegration, protocol: str, consumers: list[str], providers: list[str]) -> None:
-    contracts = made.document.setdefault("contracts", [])
+def _add_contracts(integration: NewIntegration, protocol: str, consumers: list[str], providers: list[str]) -> None:
+    contracts = integration.document.setdefault("contracts", [])
     for consumer, provider in itertools.product(consumers, providers):
         contract = {"protocol": protocol, "consumer": consumer, "provider": provider}
-        if len(contracts) <= MAX_LIST_LENGTH and not any(contract.items() <= each.items() for each in contracts):
-            name = unique(f"{provider[:80]}-{protocol}", {each["name"] for each in contracts})
+        if len(contracts) <= MAX_LIST_LENGTH and not any(
+            contract.items() <= existing.items() for existing in contracts
+        ):
+            name = make_unique(f"{provider[:80]}-{protocol}", {existing["name"] for existing in contracts})
             contracts.append({"name": name, **contract})

@@ -3,14 +3,16 @@
 import re
 from collections.abc import Sequence
 
-from .model import squashed
+from .model import normalize_name
 
 
-def _by_word(words: dict[str, str]) -> dict[str, str]:
-    return {squashed(word): meaning for meaning, listed in words.items() for word in (meaning, *listed.split(","))}
+def _index_by_word(words: dict[str, str]) -> dict[str, str]:
+    return {
+        normalize_name(word): meaning for meaning, synonyms in words.items() for word in (meaning, *synonyms.split(","))
+    }
 
 
-SIDES = _by_word(
+SIDES = _index_by_word(
     {
         "consumer": "consumers, consuming, consumed by, client, caller, calling, subscriber, subscribers, used by",
         "provider": "providers, providing, provided by, server, callee, called, producer, publisher",
@@ -18,7 +20,7 @@ SIDES = _by_word(
         "target": "targets, to, receiver, receiving, recipient, destination, dest, Ziel, nach, Empfänger",
     }
 )
-COLUMNS = _by_word(
+COLUMNS = _index_by_word(
     {
         "name": "title, display name, Bezeichnung",
         "id": "slug, short name, key, code, system id, application id, app id, integration id, interface id, Kürzel",
@@ -34,7 +36,7 @@ COLUMNS = _by_word(
         "topic": "queue, topic/queue",
     }
 )
-PROTOCOLS = _by_word(
+PROTOCOLS = _index_by_word(
     {
         "rest": "restful, http, https, openapi, odata, webhook",
         "grpc": "protobuf",
@@ -45,7 +47,7 @@ PROTOCOLS = _by_word(
         "events": "event, kafka, nats, sqs, sns, pubsub, mqtt, jms, mq, queue, messaging, asyncapi",
     }
 )
-TYPES = _by_word(
+TYPES = _index_by_word(
     {
         "synchronous": "sync, request/response, request/reply, synchron",
         "asynchronous": "async, event-driven, asynchron",
@@ -53,7 +55,7 @@ TYPES = _by_word(
         "file_based": "batch, file transfer",
     }
 )
-CRITICALITIES = _by_word(
+CRITICALITIES = _index_by_word(
     {
         "critical": "very high, kritisch, sehr hoch",
         "high": "H, hoch",
@@ -74,22 +76,22 @@ FILLERS = frozenset(
 _SIDE = re.compile(rf"({'|'.join(SIDES)})(?:systems?|applications?|apps?|services?)?(?:name)?(team|owner)?")
 
 
-def column_of(heading: str) -> str:
+def identify_column(heading: str) -> str:
     """Return what a column contains, or "" if it is unknown."""
-    word = squashed(re.sub(r"\(.*?\)", "", heading[:100]))
+    word = normalize_name(re.sub(r"\(.*?\)", "", heading[:100]))
     if side := _SIDE.fullmatch(word):
         return SIDES[side[1]] + (" team" if side[2] else "")
     return COLUMNS.get(word) or COLUMNS.get(word.removesuffix("name"), "")
 
 
-def header_score(cells: Sequence[str]) -> int:
+def score_header(cells: Sequence[str]) -> int:
     """Return the number of known columns, or 0 if a table can't have this header."""
-    known = set(map(column_of, cells)) - {""}
-    return len(known) if known & {"name", "system", "integration", *SIDES.values()} else 0
+    columns = set(map(identify_column, cells)) - {""}
+    return len(columns) if columns & {"name", "system", "integration", *SIDES.values()} else 0
 
 
-def choice(text: str, meanings: dict[str, str]) -> str:
+def match_choice(text: str, meanings: dict[str, str]) -> str:
     """Return the meaning of a cell if all its words agree, as in “1 - High” or “HTTPS/REST”. Otherwise return ""."""
-    words = [each for each in re.findall(r"[^\W_]+", text.casefold()) if each not in FILLERS and not each.isdigit()]
-    found = {meanings.get(squashed(each), "") for each in words}
-    return meanings.get(squashed(text)) or (found.pop() if len(found) == 1 else "")
+    words = [word for word in re.findall(r"[^\W_]+", text.casefold()) if word not in FILLERS and not word.isdigit()]
+    matches = {meanings.get(normalize_name(word), "") for word in words}
+    return meanings.get(normalize_name(text)) or (matches.pop() if len(matches) == 1 else "")

@@ -13,10 +13,10 @@ from typing import Any
 from ...record import characters
 from ...record.findings import InvalidRecord
 from .. import archives
-from ..files import refuse, text_in
-from ..fitting import prose
+from ..files import decode_text, refuse
+from ..fitting import to_prose
 from .model import Landscape, Place
-from .spellings import header_score
+from .spellings import score_header
 
 MAX_ROWS = 20_000
 MAX_COLUMNS = 200
@@ -24,7 +24,7 @@ MAX_CELLS = 300_000
 MAX_TITLE_ROWS = 30
 SEPARATORS = ",;\t|"
 OLD_EXCEL = b"\xd0\xcf\x11\xe0"
-SMALLER = "Copy the systems and integrations to a new file."
+TOO_LARGE_FIX = "Copy the systems and integrations to a new file."
 _RANGE = re.compile(rb"""\bref\s*=\s*["']([^"']*:[^"']*)["']""")
 _SPANNING = re.compile(rb"<(?:\w+:)?(?:mergeCell|hyperlink)\s[^<>]*")
 _UNCALCULATED = re.compile(rb'<c r="(\w+)"(?: s="\d+")?><f>[^<]*</f>(?:<v ?/>|<v></v>)?</c>')
@@ -44,33 +44,33 @@ def is_workbook(files: Mapping[str, bytes]) -> bool:
     return "[Content_Types].xml" in files or "META-INF/manifest.xml" in files
 
 
-def tables_in(content: bytes, file: str, landscape: Landscape) -> list[Table]:
+def read_tables(content: bytes, file: str, landscape: Landscape) -> list[Table]:
     if content.startswith(OLD_EXCEL):
         refuse("is an .xls workbook, or is protected by a password", "Save it as .xlsx without a password, or as CSV.")
     if archives.is_zip(content):
-        return list(_sheets(content, file, landscape))
-    return [Table(Place(file), list(_rows(_text(content, file, landscape), file)), is_text=True)]
+        return list(_read_sheets(content, file, landscape))
+    return [Table(Place(file), list(_read_csv_rows(_decode_csv(content, file, landscape), file)), is_text=True)]
 
 
-def _cleaned(value: Any) -> str:
+def _clean_cell(value: Any) -> str:
     text = characters.remove_hidden(unicodedata.normalize("NFC", "" if value is None else str(value)))
-    return prose(re.sub(r"[^\S\n]+", " ", text.replace("_x000D_", ""))) or ""
+    return to_prose(re.sub(r"[^\S\n]+", " ", text.replace("_x000D_", ""))) or ""
 
 
-def _text(content: bytes, file: str, landscape: Landscape) -> str:
+def _decode_csv(content: bytes, file: str, landscape: Landscape) -> str:
     """Excel on Windows saves CSV in the system's code page. It is accepted if the text looks Western European."""
     try:
-        return text_in(content)
-    except InvalidRecord as refused:
-        if "not UTF-8" not in str(refused) or _NOT_WESTERN.search(text := content.decode("cp1252", "replace")):
+        return decode_text(content)
+    except InvalidRecord as error:
+        if "not UTF-8" not in str(error) or _NOT_WESTERN.search(text := content.decode("cp1252", "replace")):
             raise
     landscape.note(Place(file), "The file is not UTF-8, and was read as Windows-1252. Check letters with accents.")
-    return text_in(text.encode())
+    return decode_text(text.encode())
 
 
-def _rows(text: str, file: str) -> Iterator[tuple[Place, list[str]]]:
-    head = [each[:10_000] for each in text.split("\n", MAX_TITLE_ROWS)[:MAX_TITLE_ROWS]]
-    separator = max(SEPARATORS, key=lambda sign: max(header_score(each.split(sign)) for each in head))
+def _read_csv_rows(text: str, file: str) -> Iterator[tuple[Place, list[str]]]:
+    head = [head_line[:10_000] for head_line in text.split("\n", MAX_TITLE_ROWS)[:MAX_TITLE_ROWS]]
+    separator = max(SEPARATORS, key=lambda sign: max(score_header(head_line.split(sign)) for head_line in head))
     unpadded = (
         re.sub(rf'" +(?=[{separator}\n])', '"', text)
         if re.search(rf'" +[{separator}] +"| [{separator}] ', head[0])
@@ -83,45 +83,45 @@ def _rows(text: str, file: str) -> Iterator[tuple[Place, list[str]]]:
     try:
         for cells in reader:
             if line > MAX_ROWS or any(cells[MAX_COLUMNS:]):
-                refuse(f"line {line}: the limit is {MAX_ROWS:,} lines and {MAX_COLUMNS} columns", SMALLER)
-            yield Place(file, f"line {line}"), [each and _cleaned(each) for each in cells[:MAX_COLUMNS]]
+                refuse(f"line {line}: the limit is {MAX_ROWS:,} lines and {MAX_COLUMNS} columns", TOO_LARGE_FIX)
+            yield Place(file, f"line {line}"), [cell and _clean_cell(cell) for cell in cells[:MAX_COLUMNS]]
             line = reader.line_num + 1
     except csv.Error:
         fix = "Close the quote right before the separator, and double the quotes inside the cell."
         refuse(f"line {line}: a quoted cell doesn't end properly, or is too long", fix)
 
 
-def _sheets(content: bytes, file: str, landscape: Landscape) -> Iterator[Table]:
+def _read_sheets(content: bytes, file: str, landscape: Landscape) -> Iterator[Table]:
     cells_left = 10 * MAX_CELLS
-    for sheet in _workbook(content).worksheets:
-        place = Place(file, f"sheet {_cleaned(sheet.title)}")
+    for sheet in _load_workbook(content).worksheets:
+        place = Place(file, f"sheet {_clean_cell(sheet.title)}")
         if sheet.sheet_state != "visible":
             landscape.note(place, "Hidden sheets are not imported.")
             continue
         # The public methods create every empty cell up to the last one that has a format.
-        values = {at: cell.value for at, cell in sheet._cells.items() if cell.value is not None}
+        values = {coordinates: cell.value for coordinates, cell in sheet._cells.items() if cell.value is not None}
         for merged in sheet.merged_cells.ranges:
             values |= dict.fromkeys(merged.left, values.get((merged.min_row, merged.min_col)))
-        height, width = (max((at[axis] for at in values), default=0) for axis in (0, 1))
+        height, width = (max((coordinates[axis] for coordinates in values), default=0) for axis in (0, 1))
         cells_left -= height * width
         if height > MAX_ROWS or width > MAX_COLUMNS or cells_left < 0:
-            refuse(f"{place.position}: the limit is {MAX_ROWS:,} rows and {MAX_COLUMNS} columns", SMALLER)
+            refuse(f"{place.position}: the limit is {MAX_ROWS:,} rows and {MAX_COLUMNS} columns", TOO_LARGE_FIX)
         rows = [(Place(file, f"{place.position}, row {number + 1}"), [""] * width) for number in range(height)]
         for (row, column), value in values.items():
-            rows[row - 1][1][column - 1] = _cleaned(value)
-        if any(each.hidden for each in sheet.row_dimensions.values()):
+            rows[row - 1][1][column - 1] = _clean_cell(value)
+        if any(dimension.hidden for dimension in sheet.row_dimensions.values()):
             landscape.note(place, "Hidden and filtered rows are imported too.")
         yield Table(place, rows, is_text=False)
 
 
-def _workbook(content: bytes) -> Any:
+def _load_workbook(content: bytes) -> Any:
     import openpyxl  # Takes long to import, and is rarely needed.
 
-    parts = archives.unpacked(content)
+    parts = archives.unpack(content)
     try:
         _check_cells(parts)
         with warnings.catch_warnings(action="ignore"):
-            return openpyxl.load_workbook(io.BytesIO(archives.packed(parts.items())), data_only=True, keep_links=False)
+            return openpyxl.load_workbook(io.BytesIO(archives.pack(parts.items())), data_only=True, keep_links=False)
     except InvalidRecord:
         raise
     except Exception:  # openpyxl passes on the errors of all its parsers.
@@ -134,9 +134,9 @@ def _check_cells(parts: Mapping[str, bytes]) -> None:
     count = 0
     for part in parts.values():
         spans = itertools.chain.from_iterable(map(_RANGE.findall, _SPANNING.findall(part)))
-        sizes = (CellRange(each.decode()).size for each in spans)
-        count += len(re.findall(rb"[<:]c[\s/>]", part)) + sum(each["rows"] * each["columns"] for each in sizes)
+        sizes = (CellRange(span.decode()).size for span in spans)
+        count += len(re.findall(rb"[<:]c[\s/>]", part)) + sum(size["rows"] * size["columns"] for size in sizes)
         if count > MAX_CELLS:
-            refuse(f"has more than {MAX_CELLS:,} cells", SMALLER)
-        if found := _UNCALCULATED.search(part):
-            refuse(f"cell {found[1].decode()} has a formula without a result", "Open the file in Excel, and save it.")
+            refuse(f"has more than {MAX_CELLS:,} cells", TOO_LARGE_FIX)
+        if match := _UNCALCULATED.search(part):
+            refuse(f"cell {match[1].decode()} has a formula without a result", "Open the file in Excel, and save it.")

@@ -5,7 +5,7 @@ from dataclasses import dataclass, field
 from functools import cached_property
 from typing import NamedTuple
 
-__all__ = ["Entry", "Row", "limited"]
+__all__ = ["Entry", "Row", "limit_entries"]
 
 MAX_ENTRIES = 50_000
 MAX_LENGTH = 60_000_000
@@ -41,14 +41,14 @@ class Entry:
         return "\n".join((self.name, self.summary, self.text, *self.tags, *rows)).casefold()
 
 
-def limited(entries: Iterable[Entry], file_size: int) -> Iterator[Entry]:
+def limit_entries(entries: Iterable[Entry], file_size: int) -> Iterator[Entry]:
     """Yield as many entries as suit the size of their files, which references could otherwise multiply."""
-    left = min(2_000_000 + 10 * file_size, MAX_LENGTH)
-    for count, each in enumerate(entries):
-        left -= len(each.words) + ROW_LENGTH * sum(map(len, each.tables.values()))
-        if left < 0 or count == MAX_ENTRIES:
+    remaining = min(2_000_000 + 10 * file_size, MAX_LENGTH)
+    for count, entry in enumerate(entries):
+        remaining -= len(entry.words) + ROW_LENGTH * sum(map(len, entry.tables.values()))
+        if remaining < 0 or count == MAX_ENTRIES:
             yield Entry(
                 "Note", "The reference ends here", "The description is too large. Download it to read the rest."
             )
             return
-        yield each
+        yield entry

@@ -23,7 +23,7 @@ class Interface:
     """The parts whose removal the record shows."""
     recorded_schemas: dict[int, Any] = field(default_factory=dict)
     """The schemas that are in the record, by their `id`."""
-    named: frozenset[str] = frozenset()
+    name_keywords: frozenset[str] = frozenset()
     """The format's keywords whose keys are names."""
     extensible: frozenset[str] = frozenset()
     """The keywords under which a new, optional entry affects no one."""
@@ -34,7 +34,7 @@ def list_changes_outside_record(old: Interface, new: Interface) -> Iterator[str]
     finder = DifferenceFinder(
         old.follow,
         new.follow,
-        name_keywords=NAMED_SCHEMAS | new.named,
+        name_keywords=NAMED_SCHEMAS | new.name_keywords,
         mark=lambda before, after: id(before) in old.recorded_schemas and id(after) in new.recorded_schemas,
     )
     for name, part in old.parts.items():

@@ -7,23 +7,25 @@ from ...definitions.proto import Enum, Field, Message, ProtoFile
 from .entries import Entry, Row
 from .interfaces import Interface
 
-__all__ = ["build_interface", "entries"]
+__all__ = ["build_interface", "iter_entries"]
 
 
-def entries(files: list[ProtoFile]) -> Iterator[Entry]:
-    types: dict[str, Message | Enum] = {_full(file.package, each.name): each for file in files for each in file.walk()}
-    types |= {_full(file.package, each.name): each for file in files for each in file.iter_enums()}
+def iter_entries(files: list[ProtoFile]) -> Iterator[Entry]:
+    types: dict[str, Message | Enum] = {
+        _qualify(file.package, message.name): message for file in files for message in file.walk()
+    }
+    types |= {_qualify(file.package, enum.name): enum for file in files for enum in file.iter_enums()}
 
-    def link(name: str, scope: str) -> str:
+    def resolve_link(name: str, scope: str) -> str:
         steps = [] if name.startswith(".") else scope.split(".")
-        tried = (_full(".".join(steps[:depth]), name) for depth in range(len(steps), -1, -1))
-        return next((each for each in tried if each in types), "")
+        candidates = (_qualify(".".join(steps[:depth]), name) for depth in range(len(steps), -1, -1))
+        return next((candidate for candidate in candidates if candidate in types), "")
 
     for file in files:
         for service in file.services:
             for method in service.methods:
                 rows = [
-                    Row(side, f"stream {name}" if streams else name, link=link(name, file.package))
+                    Row(side, f"stream {name}" if streams else name, link=resolve_link(name, file.package))
                     for side, name, streams in (
                         ("request", method.request, method.request_streams),
                         ("response", method.response, method.response_streams),
@@ -32,18 +34,18 @@ def entries(files: list[ProtoFile]) -> Iterator[Entry]:
                 yield Entry("Method", f"{service.name}/{method.name}", text=method.doc, tables={"Messages": rows})
     for name, declared in types.items():
         if isinstance(declared, Enum):
-            rows = [Row(f"{each.name} = {each.number}", text=each.doc) for each in declared.values]
+            rows = [Row(f"{value.name} = {value.number}", text=value.doc) for value in declared.values]
             yield Entry("Enum", name, text=declared.doc, tables={"Values": rows})
             continue
         rows = [
             Row(
-                f"{each.name} = {each.number}",
-                each.labeled_type,
-                each.doc,
-                each.label == "required",
-                link(each.type, name),
+                f"{field.name} = {field.number}",
+                field.labeled_type,
+                field.doc,
+                field.label == "required",
+                resolve_link(field.type, name),
             )
-            for each in declared.fields
+            for field in declared.fields
         ]
         yield Entry("Message", name, text=declared.doc, tables={"Fields": rows})
 
@@ -54,11 +56,11 @@ def build_interface(files: list[ProtoFile]) -> Interface:
     for file in files:
         for message in file.walk():
             fields = {f"{field.name} = {field.number}": _describe_field(field) for field in message.fields}
-            parts[_full(file.package, message.name)] = {"fields": fields}
+            parts[_qualify(file.package, message.name)] = {"fields": fields}
         for enum in file.iter_enums():
             values: dict[str, Any] = {f"{value.name} = {value.number}": {} for value in enum.values}
-            parts[_full(file.package, enum.name)] = {"values": values}
-    return Interface(parts, named=frozenset({"fields", "values"}), extensible=frozenset({"fields", "values"}))
+            parts[_qualify(file.package, enum.name)] = {"values": values}
+    return Interface(parts, name_keywords=frozenset({"fields", "values"}), extensible=frozenset({"fields", "values"}))
 
 
 def _describe_field(field: Field) -> dict[str, str]:
@@ -69,5 +71,5 @@ def _describe_field(field: Field) -> dict[str, str]:
     return facts
 
 
-def _full(package: str, name: str) -> str:
+def _qualify(package: str, name: str) -> str:
     return f"{package}.{name}".lstrip(".")

@@ -6,7 +6,7 @@ from django.db import transaction
 
 from registry import importers, permissions
 from registry.errors import Invalid
-from registry.importers import Folder, Imported, ImportOptions, Sides, updates
+from registry.importers import Folder, ImportOptions, ImportResult, Sides, updates
 from registry.models import Description, Integration, Person, Revision
 from registry.record import documents
 from registry.record.findings import Problem
@@ -46,12 +46,12 @@ def read(integration: Integration, folder: Folder, selection: Selection) -> list
         options != tried and {"asyncapi", "event"} & {each.format for each in found.descriptions}
     ):
         found = _read(folder, options)
-    guessed = importers.guessed_sides(found) or Sides()
+    guessed = importers.guess_sides(found) or Sides()
     first, *others = (replace(each, options=options) for each in found.descriptions)
     _refuse_empty(first)
     return [
-        updates.fitted(first, guessed, options.sides, name),
-        *(updates.fitted(each, guessed, options.sides) for each in others),
+        updates.adapt_description(first, guessed, options.sides, name),
+        *(updates.adapt_description(each, guessed, options.sides) for each in others),
     ]
 
 
@@ -68,7 +68,7 @@ def apply(integration: Integration, found: list[importers.Description], *, by: P
     draft = revisions.start_draft(held, by=by) if held.current_id == held.in_force_id else held.current
     document = documents.dump(draft.record)
     for each in changed:
-        updated = updates.updated(document, kept[each.name].document if each.name in kept else {}, each.document)
+        updated = updates.apply_update(document, kept[each.name].document if each.name in kept else {}, each.document)
         document = updated.document
         descriptions.save(draft, each, by=by, conflicts=updated.conflicts)
     path, content = next(iter(changed[0].files.items()))
@@ -86,7 +86,7 @@ def _options(kept: Description | None, selection: Selection) -> ImportOptions:
     return replace(last, only=selection.only or last.only, main=selection.main_file)
 
 
-def _read(folder: Folder, options: ImportOptions) -> Imported:
+def _read(folder: Folder, options: ImportOptions) -> ImportResult:
     only_file = folder.main or "the files"
     with uploads.as_invalid(only_file):
         found = importers.read_folder(folder, None, options)
@@ -116,21 +116,21 @@ def _name_in(revision: Revision, found: importers.Description, kept: dict[str, D
         return found.name
     titled = [name for name, each in kept.items() if (each.title, each.format) == (found.title, found.format)]
     own = found.document.get("contracts", [{}])[0]
-    calls = set(map(updates.call_of, own.get("operations", []))) - {""}
+    calls = set(map(updates.get_call_key, own.get("operations", []))) - {""}
     alike = [
         name
         for name, each in contracts.items()
         if own
         and name not in kept
         and each.get("protocol") == own.get("protocol")
-        and (not each.get("operations") or not calls.isdisjoint(map(updates.call_of, each["operations"])))
+        and (not each.get("operations") or not calls.isdisjoint(map(updates.get_call_key, each["operations"])))
     ]
     return str(next((each[0] for each in (titled, alike) if len(each) == 1), found.name))
 
 
-def _sides(revision: Revision, found: Imported, last: Sides) -> Sides:
+def _sides(revision: Revision, found: ImportResult, last: Sides) -> Sides:
     """Return the sides of the last import, or else the parties of the record."""
-    guessed = importers.guessed_sides(found) or Sides()
+    guessed = importers.guess_sides(found) or Sides()
     stated = {each.role: each.system for each in reversed(revision.record.parties)}
     return Sides(
         last.provider or stated.get("provider") or guessed.provider,

@@ -12,8 +12,8 @@ from django.utils import timezone
 from registry import importers, permissions
 from registry.errors import Conflict
 from registry.importers import Folder, ImportOptions, Note, Sides, archives
-from registry.importers.reference.breaking import breaking_changes, used_operations
-from registry.importers.reference.entries import Entry, Row, limited
+from registry.importers.reference.breaking import find_breaking_changes, get_used_operations
+from registry.importers.reference.entries import Entry, Row, limit_entries
 from registry.importers.reference.interfaces import list_changes_outside_record
 from registry.models import Description, Person, ReferenceEntry, Revision
 from registry.record.findings import InvalidRecord
@@ -35,9 +35,9 @@ def save(draft: Revision, found: importers.Description, *, by: Person, conflicts
     _delete(held, found.name)
     previous = Description.objects.of(held).filter(name=found.name).first()
     content = _content(found)
-    entries = list(limited(found.reference(), len(content)))
+    entries = list(limit_entries(found.reference(), len(content)))
     approved = _approved_entries(previous, found)
-    breaking = [change for entry in entries for change in breaking_changes(approved, entry)]
+    breaking = [change for entry in entries for change in find_breaking_changes(approved, entry)]
     kept = Description.objects.create(
         integration=held.integration,
         revision=held,
@@ -112,7 +112,7 @@ def file_of(kept: Description, path: str = "") -> tuple[str, bytes] | None:
     content = bytes(kept.content)
     if len(kept.paths) == 1:
         return posixpath.basename(kept.paths[0]), content
-    return (posixpath.basename(path), archives.unpacked(content)[path]) if path else (f"{kept.name}.zip", content)
+    return (posixpath.basename(path), archives.unpack(content)[path]) if path else (f"{kept.name}.zip", content)
 
 
 def _held(draft: Revision, *, by: Person) -> Revision:
@@ -133,7 +133,7 @@ def _record(kind: str, draft: Revision, kept: Description, *, by: Person) -> Non
 
 
 def _content(found: importers.Description) -> bytes:
-    return archives.packed(found.files.items()) if len(found.files) > 1 else next(iter(found.files.values()))
+    return archives.pack(found.files.items()) if len(found.files) > 1 else next(iter(found.files.values()))
 
 
 def _default_path(found: importers.Description) -> str:
@@ -161,7 +161,7 @@ def _find_place(sentence: str) -> str:
 def _read_again(description: Description) -> importers.Description | None:
     content, main = bytes(description.content), description.paths[0]
     try:
-        files = archives.unpacked(content) if len(description.paths) > 1 else {main: content}
+        files = archives.unpack(content) if len(description.paths) > 1 else {main: content}
         imported = importers.read_folder(Folder(files, main=main), None, options_of(description))
     except InvalidRecord:
         return None
@@ -173,7 +173,7 @@ def _approved_entries(previous: Description | None, found: importers.Description
     if previous is None:
         return {}
     entries = ReferenceEntry.objects.filter(description=previous)
-    relied_on = entries if found.format == "proto" else entries.filter(name__in=used_operations(found))
+    relied_on = entries if found.format == "proto" else entries.filter(name__in=get_used_operations(found))
     return {
         name: Entry("", name, tables={title: [Row(*each) for each in rows] for title, rows in tables})
         for name, tables in relied_on.values_list("name", "tables")

@@ -5,7 +5,7 @@ from dataclasses import dataclass, field
 from typing import Literal
 
 from registry import permissions
-from registry.importers.folders import stem
+from registry.importers.folders import get_stem
 from registry.importers.record_files import RecordFile, read_house_rules, read_record
 from registry.models import Event, Integration, Person, Revision
 from registry.models.audit import IMPORTED, SAVED
@@ -55,13 +55,13 @@ def plan(request: Request, *, by: Person) -> list[Step]:
     """Raises Invalid for broken house rules. A broken record becomes findings."""
     with uploads.as_invalid("house_rules"):
         rules = [] if request.house_rules is None else read_house_rules(request.house_rules)
-    slugs = Counter(map(stem, request.files))
+    slugs = Counter(map(get_stem, request.files))
     current = {}
     for each in Integration.objects.filter(slug__in=slugs).select_related("current", "in_force"):
         assert each.current is not None
         each.current.integration = each
         current[each.slug] = each.current
-    steps = [Step(path, stem(path), current.get(stem(path))) for path in sorted(request.files)]
+    steps = [Step(path, get_stem(path), current.get(get_stem(path))) for path in sorted(request.files)]
     for step in steps:
         try:
             step.file = _read(step, request.files[step.path], is_unique=slugs[step.slug] == 1)
@@ -92,7 +92,7 @@ def _read(step: Step, text: str, *, is_unique: bool) -> RecordFile:
 def _check(step: Step, file: RecordFile, rules: list[house.HouseRule]) -> None:
     revision = step.current or Revision(integration=Integration(slug=step.slug), number=1, major=0, minor=1)
     found = [*revisions.found_in(revision, file.record), *house.check(file.record, rules)]
-    step.findings = sorted(((file.line_of(each.path), each) for each in found), key=lambda each: each[0])
+    step.findings = sorted(((file.find_line(each.path), each) for each in found), key=lambda each: each[0])
     last = readiness.last_justifications(revision.integration, found) if step.current else {}
     warnings = {each.key for each in found if each.severity == Severity.WARNING}
     step.justifications = last | {

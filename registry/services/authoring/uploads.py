@@ -15,7 +15,7 @@ from django.utils import timezone
 
 from registry import importers, permissions
 from registry.errors import Invalid
-from registry.importers import Folder, Imported, ImportOptions
+from registry.importers import Folder, ImportOptions, ImportResult
 from registry.importers.folders import in_file
 from registry.models import Person, Upload
 from registry.record.findings import InvalidRecord
@@ -76,10 +76,12 @@ def find(key: uuid.UUID, *, by: Person) -> Upload | None:
     return Upload.objects.filter(pk=key, person=by, created_at__gt=_oldest(timezone.now())).first()
 
 
-def read(content: bytes, filename: str, format: str = "", asked: ImportOptions = ImportOptions()) -> Imported:  # noqa: A002, B008
+def read(content: bytes, filename: str, format: str = "", asked: ImportOptions = ImportOptions()) -> ImportResult:  # noqa: A002, B008
     """Parse a file or zip archive. Raises Invalid with the position of the error."""
     with as_invalid():
-        return importers.read_folder(Folder.of(content, "" if filename == PASTED else filename), format or None, asked)
+        return importers.read_folder(
+            Folder.from_upload(content, "" if filename == PASTED else filename), format or None, asked
+        )
 
 
 def selected(text: str) -> tuple[str, ...]:

@@ -6,7 +6,7 @@ from django.db import transaction
 
 from registry import permissions
 from registry.errors import Conflict, Invalid
-from registry.importers.folders import stem
+from registry.importers.folders import get_stem
 from registry.models import Integration, Person, Revision
 from registry.record import documents
 from registry.record.findings import Problem
@@ -19,7 +19,7 @@ from registry.services.review import submitting
 def apply(request: plans.Request, *, states: Mapping[str, str], change_note: str, by: Person) -> list[plans.Step]:
     """`states` are those of an earlier plan by path. If one has changed since, nothing is saved."""
     permissions.require_importer(by)
-    named = Integration.objects.filter(slug__in=[stem(each) for each in request.files])
+    named = Integration.objects.filter(slug__in=[get_stem(each) for each in request.files])
     for key in named.order_by("pk").values_list("pk", flat=True):
         locks.integration(key)
     steps = plans.plan(request, by=by)

@@ -5,7 +5,7 @@ import os
 from pathlib import Path
 from typing import Any
 
-from registry.importers import Imported, read
+from registry.importers import ImportResult, read
 
 OWN = Path(__file__).parents[2] / "corpus" / "importers"
 LARGE_API = "large.openapi.json"
@@ -40,11 +40,11 @@ def build_large_api() -> str:
     return json.dumps({"openapi": "3.1.0", "info": {"title": "Large"}, "paths": paths}, indent=1)
 
 
-def imported(name: str) -> Imported:
+def imported(name: str) -> ImportResult:
     """Import a small document."""
     return read(own(name), name)
 
 
-def left(found: Imported) -> list[tuple[int | None, str]]:
+def left(found: ImportResult) -> list[tuple[int | None, str]]:
     """Return the content that was not imported, by line."""
     return [(note.line, note.text) for note in found.left_out]

@@ -70,4 +70,4 @@ def changed(old: str, new: str) -> dict[str, str]:
 
 
 def zipped(files: dict[str, str]) -> bytes:
-    return archives.packed((path, text.encode()) for path, text in files.items())
+    return archives.pack((path, text.encode()) for path, text in files.items())

@@ -100,14 +100,14 @@ def test_what_the_file_does_not_say_outright_is_marked_as_guessed() -> None:
 
 def test_whoever_is_named_at_the_other_end_publishes_what_is_received() -> None:
     asked = ImportOptions(sides=Sides("van-tracker", "planner", "provider"), domain="com.example")
-    changed = read(own("van-positions.asyncapi3.yaml"), asked=asked).document["events"][2]
+    changed = read(own("van-positions.asyncapi3.yaml"), options=asked).document["events"][2]
     assert (changed["type"], changed["source"]) == ("com.example.planner.round.changed", "/planner")
     assert json.loads(changed["example"])["source"] == "/planner"
 
 
 def test_channels_are_chosen_by_their_address_or_by_how_it_begins() -> None:
     def names(*only: str) -> list[str]:
-        document = read(own("van-positions.asyncapi3.yaml"), asked=ImportOptions(only=only)).document
+        document = read(own("van-positions.asyncapi3.yaml"), options=ImportOptions(only=only)).document
         return [each["name"] for each in document.get("topics", [])]
 
     assert names("vans.doors") == ["vans.doors"]

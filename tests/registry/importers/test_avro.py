@@ -5,7 +5,7 @@ from typing import Any
 import pytest
 from jsonschema import Draft202012Validator
 
-from registry.importers.avro import as_json_schema
+from registry.importers.avro import to_json_schema
 
 
 def record(*fields: dict[str, Any]) -> dict[str, Any]:
@@ -14,7 +14,7 @@ def record(*fields: dict[str, Any]) -> dict[str, Any]:
 
 def test_a_record_keeps_its_fields_their_sense_and_what_may_be_left_out() -> None:
     line = {"type": "record", "name": "Line", "fields": [{"name": "article", "type": "string"}]}
-    schema = as_json_schema(
+    schema = to_json_schema(
         record(
             {"name": "id", "type": {"type": "string", "logicalType": "uuid"}, "doc": "Its id."},
             {"name": "state", "type": {"type": "enum", "name": "State", "symbols": ["OPEN", "DONE"]}},
@@ -39,7 +39,7 @@ def test_a_record_keeps_its_fields_their_sense_and_what_may_be_left_out() -> Non
 
 
 def test_a_record_that_holds_itself_refers_to_itself() -> None:
-    schema = as_json_schema(record({"name": "parent", "type": ["null", "Order"], "default": None}))
+    schema = to_json_schema(record({"name": "parent", "type": ["null", "Order"], "default": None}))
     assert schema is not None
     assert list(schema["$defs"]) == ["Order"]
     assert Draft202012Validator(schema).is_valid({"parent": {"parent": None}})
@@ -59,15 +59,15 @@ def test_a_record_that_holds_itself_refers_to_itself() -> None:
     ],
 )
 def test_what_is_no_whole_record_is_not_shown(schema: Any) -> None:
-    assert as_json_schema(schema) is None
+    assert to_json_schema(schema) is None
 
 
 def test_depth_and_size_end_it() -> None:
     deep: Any = "string"
     for _ in range(200):
         deep = {"type": "array", "items": deep}
-    assert as_json_schema(record({"name": "a", "type": deep})) is None
-    assert as_json_schema(record(*({"name": f"a{n}", "type": "int"} for n in range(3_000)))) is None
+    assert to_json_schema(record({"name": "a", "type": deep})) is None
+    assert to_json_schema(record(*({"name": f"a{n}", "type": "int"} for n in range(3_000)))) is None
 
 
 def test_two_types_of_one_short_name_are_told_apart() -> None:
@@ -75,7 +75,7 @@ def test_two_types_of_one_short_name_are_told_apart() -> None:
     box = {"type": "record", "name": "Address", "namespace": "b", "fields": [{"name": "box", "type": "int"}]}
     fields = [("from", address), ("to", box), ("again", "Address"), ("other", "b.Address"), ("same", "a.Address")]
     order = {"type": "record", "name": "Order", "namespace": "a"}
-    made = as_json_schema(order | {"fields": [{"name": name, "type": kind} for name, kind in fields]})
+    made = to_json_schema(order | {"fields": [{"name": name, "type": kind} for name, kind in fields]})
     assert made is not None
     assert list(made["$defs"]["Address"]["properties"]) == ["street"]
     assert list(made["$defs"]["b.Address"]["properties"]) == ["box"]

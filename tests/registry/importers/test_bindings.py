@@ -4,7 +4,7 @@ from typing import Any
 
 import pytest
 
-from registry.importers.bindings import channel_facts, group_of
+from registry.importers.bindings import get_consumer_group, read_channel_facts
 
 CASES: dict[str, tuple[dict[str, Any], dict[str, Any]]] = {
     "kafka": (
@@ -46,7 +46,7 @@ CASES: dict[str, tuple[dict[str, Any], dict[str, Any]]] = {
 
 
 def stated(bindings: dict[str, Any], channel: dict[str, Any]) -> dict[str, Any]:
-    facts = channel_facts(bindings, channel)
+    facts = read_channel_facts(bindings, channel)
     return {each.field: each.value for each in facts if each.field and each.value is not None}
 
 
@@ -69,7 +69,7 @@ def test_usual_extensions_are_understood() -> None:
 
 def test_what_has_no_field_says_why() -> None:
     bindings = {"solace": {}, "kafka": {"topicConfiguration": {"retention.ms": -1, "cleanup.policy": ["compact"]}}}
-    assert [(each.place, each.value) for each in channel_facts(bindings, {}) if not each.field] == [
+    assert [(each.place, each.value) for each in read_channel_facts(bindings, {}) if not each.field] == [
         (("bindings", "solace"), "Bindings for solace are not part of a design record."),
         (
             ("bindings", "kafka", "topicConfiguration", "retention.ms"),
@@ -93,4 +93,4 @@ def test_what_has_no_field_says_why() -> None:
     ],
 )
 def test_the_group_that_reads(bindings: dict[str, Any], group: str | None) -> None:
-    assert group_of(bindings) == group
+    assert get_consumer_group(bindings) == group

@@ -4,7 +4,7 @@ from typing import Any
 
 import pytest
 
-from registry.importers.cloudevents import event_source, event_type, owner, payload_of
+from registry.importers.cloudevents import build_event_source, build_event_type, extract_payload, guess_domain
 
 
 @pytest.mark.parametrize(
@@ -19,13 +19,13 @@ from registry.importers.cloudevents import event_source, event_type, owner, payl
     ],
 )
 def test_whose_events_they_are(mail: Any, hosts: list[str], domain: str) -> None:
-    assert owner(mail, hosts) == domain
+    assert guess_domain(mail, hosts) == domain
 
 
 def test_a_type_is_made_of_domain_system_and_name() -> None:
-    assert event_type("com.example", "order-service", "order.PLACED") == "com.example.order-service.order.placed"
-    assert event_type("com.example", "", "lightMeasured") == "com.example.light-measured"
-    assert event_type("", "a", "b") is None
+    assert build_event_type("com.example", "order-service", "order.PLACED") == "com.example.order-service.order.placed"
+    assert build_event_type("com.example", "", "lightMeasured") == "com.example.light-measured"
+    assert build_event_type("", "a", "b") is None
 
 
 @pytest.mark.parametrize(
@@ -38,7 +38,7 @@ def test_a_type_is_made_of_domain_system_and_name() -> None:
     ],
 )
 def test_a_source_is_the_applications_identifier_or_its_name(identifier: Any, system: str, source: str | None) -> None:
-    assert event_source(identifier, system) == source
+    assert build_event_source(identifier, system) == source
 
 
 @pytest.mark.parametrize(
@@ -53,4 +53,4 @@ def test_a_source_is_the_applications_identifier_or_its_name(identifier: Any, sy
     ],
 )
 def test_payloads_of_examples_as_files_write_them(example: Any, payload: Any) -> None:
-    assert payload_of(example) == payload
+    assert extract_payload(example) == payload

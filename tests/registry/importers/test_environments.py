@@ -3,7 +3,7 @@
 import pytest
 
 from registry.importers import read
-from registry.importers.environments import environment_of
+from registry.importers.environments import guess_environment
 
 
 @pytest.mark.parametrize(
@@ -24,11 +24,11 @@ from registry.importers.environments import environment_of
     ],
 )
 def test_a_description_names_the_environment_in_whole_words(description: str, environment: str) -> None:
-    assert environment_of("https://api.example.com", description)[0] == environment
+    assert guess_environment("https://api.example.com", description)[0] == environment
 
 
 def test_a_description_comes_before_the_address() -> None:
-    assert environment_of("https://staging.example.com/dev", "Production")[0] == "production"
+    assert guess_environment("https://staging.example.com/dev", "Production")[0] == "production"
 
 
 @pytest.mark.parametrize(
@@ -44,7 +44,7 @@ def test_a_description_comes_before_the_address() -> None:
     ],
 )
 def test_without_a_description_the_address_names_it(address: str, environment: str) -> None:
-    assert environment_of(address, "") == (environment, True)
+    assert guess_environment(address, "") == (environment, True)
 
 
 @pytest.mark.parametrize(
@@ -59,7 +59,7 @@ def test_without_a_description_the_address_names_it(address: str, environment: s
     ],
 )
 def test_a_part_of_a_word_or_a_registered_domain_names_none(address: str) -> None:
-    assert environment_of(address, "For everybody") == ("production", False)
+    assert guess_environment(address, "For everybody") == ("production", False)
 
 
 def test_servers_of_asyncapi_are_told_apart_alike() -> None:

@@ -4,7 +4,7 @@ import json
 
 import pytest
 
-from registry.importers import ImportOptions, Sides, guessed_sides, read, with_sides
+from registry.importers import ImportOptions, Sides, apply_sides, guess_sides, read
 from registry.record.findings import InvalidRecord
 
 AVRO = {
@@ -56,10 +56,10 @@ def test_cloud_events_are_examples_one_of_each_type() -> None:
 @pytest.mark.parametrize("text", [json.dumps(SCHEMA), json.dumps(AVRO)])
 def test_who_publishes_and_who_reads_is_as_somebody_says(text: str) -> None:
     for sides in (Sides("desk", "stock", "provider"), Sides("desk", "stock", "consumer")):
-        found = read(text, asked=ImportOptions(sides=sides))
-        guessed = guessed_sides(found)
+        found = read(text, options=ImportOptions(sides=sides))
+        guessed = guess_sides(found)
         assert guessed is not None
-        [event] = with_sides(found.document, guessed, sides, {})["events"]
+        [event] = apply_sides(found.document, guessed, sides, {})["events"]
         assert (event["published_by"], event["consumed_by"]) == ("desk", ["stock"])
 
 

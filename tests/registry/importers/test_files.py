@@ -6,7 +6,7 @@ import zipfile
 
 import pytest
 
-from registry.importers import MAX_FILE_SIZE, text_in
+from registry.importers import MAX_FILE_SIZE, decode_text
 from registry.record.findings import InvalidRecord
 
 
@@ -19,7 +19,7 @@ def zipped(size: int) -> bytes:
 
 def refusal(content: bytes) -> str:
     with pytest.raises(InvalidRecord) as caught:
-        text_in(content)
+        decode_text(content)
     [problem] = caught.value.problems
     assert problem.fix
     return problem.message
@@ -54,4 +54,4 @@ def test_an_archive_is_never_unpacked_however_much_it_would_grow() -> None:
 
 @pytest.mark.parametrize("encoding", ["utf-8", "utf-8-sig", "utf-16"])
 def test_text_is_read_in_the_encodings_it_names(encoding: str) -> None:
-    assert text_in("title: Größe\r\nb: 1\rc: 2".encode(encoding)) == "title: Größe\nb: 1\nc: 2"
+    assert decode_text("title: Größe\r\nb: 1\rc: 2".encode(encoding)) == "title: Größe\nb: 1\nc: 2"

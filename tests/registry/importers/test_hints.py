@@ -5,7 +5,7 @@ from typing import Any
 import pytest
 
 from registry.importers import read
-from registry.importers.hints import policy_hints
+from registry.importers.hints import find_policy_hints
 
 SPEAKEASY = {
     "strategy": "backoff",
@@ -54,7 +54,7 @@ CASES: dict[str, tuple[str, Any, dict[str, Any]]] = {
 @pytest.mark.parametrize("name", CASES)
 def test_a_hint_is_read_as_its_tool_means_it(name: str) -> None:
     extension, value, expected = CASES[name]
-    [(found, hints)] = policy_hints({extension: value, "x-logo": "a", "retry": 9})
+    [(found, hints)] = find_policy_hints({extension: value, "x-logo": "a", "retry": 9})
     assert found == extension
     assert {field: value for _, field, value in hints} == expected
 

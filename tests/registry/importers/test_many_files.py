@@ -23,7 +23,7 @@ PROTOS = {
 
 
 def read(files, **options):
-    return read_folder(Folder.of(zipped(files), "api.zip"), None, ImportOptions(**options))
+    return read_folder(Folder.from_upload(zipped(files), "api.zip"), None, ImportOptions(**options))
 
 
 def left(found):
@@ -110,7 +110,7 @@ def test_damaged_and_oversized_archives_are_refused():
         (zipped(PAYMENTS).replace(b"Cents", b"Euros"), "api/schemas.yaml: is damaged"),
     ):
         with pytest.raises(InvalidRecord, match=message):
-            archives.unpacked(content)
+            archives.unpack(content)
     assert archives.clean_path("..\\..\\a/./b.yaml") == "a/b.yaml"
 
 

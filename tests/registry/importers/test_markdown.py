@@ -2,12 +2,12 @@
 
 import pytest
 
-from registry.importers import Imported, read
+from registry.importers import ImportResult, read
 
 from .corpus import imported, left, own
 
 
-def filled() -> Imported:
+def filled() -> ImportResult:
     return imported("filled.md")
 
 

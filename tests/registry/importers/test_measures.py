@@ -6,7 +6,7 @@ from typing import Any
 import pytest
 
 from registry.exporters.markdown import Cover, markdown
-from registry.importers import Imported, read
+from registry.importers import ImportResult, read
 from registry.importers.template import PAIRS, ROWS, TABLES
 from registry.quantities import UnclearQuantity
 from registry.record import documents
@@ -18,7 +18,7 @@ TIMEOUTS = "#### Timeout Configuration\n\n| Timeout Type | Value | Notes |\n|---
 LIMITS = "#### Rate Limiting\n\n| Limit | Value | Window | Action when exceeded |\n|---|---|---|---|"
 
 
-def contract(*lines: str) -> Imported:
+def contract(*lines: str) -> ImportResult:
     """Import a contract with these lines of text."""
     return read("\n\n".join(["## 3. Service Contracts", "### 3.1 Integration: stock-api", *lines]), "a.md")
 

@@ -2,7 +2,7 @@
 
 from hypothesis import given
 
-from registry.importers import Merged, merge
+from registry.importers import MergeResult, merge
 from registry.record import DesignRecord, documents
 from tests.strategies import records
 
@@ -46,6 +46,6 @@ def test_where_both_say_something_else_the_stated_value_stays_unless_the_importe
 @given(records())
 def test_merging_with_nothing_or_itself_changes_nothing(record: DesignRecord) -> None:
     document = documents.dump(documents.parse(documents.dump(record)))
-    assert merge(document, {}) == Merged(document)
-    assert merge({}, document) == Merged(document)
-    assert merge(document, document) == Merged(document)
+    assert merge(document, {}) == MergeResult(document)
+    assert merge({}, document) == MergeResult(document)
+    assert merge(document, document) == MergeResult(document)

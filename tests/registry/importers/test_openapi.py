@@ -76,7 +76,7 @@ def test_what_has_no_place_is_listed_with_its_line() -> None:
 
 def test_a_selection_takes_a_tag_or_the_beginning_of_a_path() -> None:
     def names(*only: str) -> list[str]:
-        [found] = read(own("orders.openapi.yaml"), asked=ImportOptions(only=only)).document["contracts"]
+        [found] = read(own("orders.openapi.yaml"), options=ImportOptions(only=only)).document["contracts"]
         return [each["name"] for each in found.get("operations", [])]
 
     assert names("reading") == ["get-orders"]

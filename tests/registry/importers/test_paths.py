@@ -7,17 +7,17 @@ from typing import Any
 
 import pytest
 
-from registry.importers import Imported, ImportOptions, read
+from registry.importers import ImportOptions, ImportResult, read
 
 from .corpus import left
 
 
 def operations(text: str | dict[str, Any], *only: str) -> dict[str, dict[str, Any]]:
-    found = read(text if isinstance(text, str) else json.dumps(text), asked=ImportOptions(only=only))
+    found = read(text if isinstance(text, str) else json.dumps(text), options=ImportOptions(only=only))
     return {each["name"]: each for each in found.document["contracts"][0].get("operations", [])}
 
 
-def noted(found: Imported, word: str) -> list[int | None]:
+def noted(found: ImportResult, word: str) -> list[int | None]:
     return [line for line, text in left(found) if word in text]
 
 

@@ -4,7 +4,7 @@ import json
 
 import pytest
 
-from registry.importers import Imported, ImportOptions, read
+from registry.importers import ImportOptions, ImportResult, read
 from registry.record import documents
 
 from .corpus import LARGE_API, PUBLIC, if_public, left, sample
@@ -47,7 +47,7 @@ def test_document_is_imported_with_all_its_parts(name: str) -> None:
     documents.parse(found.document)
 
 
-def counts(found: Imported) -> Counts:
+def counts(found: ImportResult) -> Counts:
     contracts = found.document.get("contracts", [])
     operations = sum(len(each.get("operations", [])) for each in contracts)
     frames = sum(len(each.get("definition", {}).get("frames", [])) for each in contracts)
@@ -70,7 +70,7 @@ def test_of_604_operations_the_first_200_are_taken_and_404_listed_as_left_out(na
 
 @pytest.mark.parametrize(("name", "count"), [(LARGE_API, 104), *if_public((FLAGSMITH, 158))])
 def test_a_selection_by_path_takes_only_what_begins_so(name: str, count: int) -> None:
-    found = read(sample(name), asked=ImportOptions(only=("/api/v1/organisations/",)))
+    found = read(sample(name), options=ImportOptions(only=("/api/v1/organisations/",)))
     paths = [each["path"] for each in found.document["contracts"][0]["operations"]]
     assert len(paths) == count
     assert all(each.startswith("/api/v1/organisations/") for each in paths)
@@ -122,7 +122,7 @@ def test_what_somebody_must_look_at_is_said_by_line(name: str) -> None:
     [("members.asyncapi.yaml", "Mia Marsh"), *if_public(("asyncapi2-user-signedup-avro.yaml", "Laurent Broudoux"))],
 )
 def test_an_avro_payload_gives_a_schema_and_the_examples_of_old_files_are_found(name: str, full_name: str) -> None:
-    [event] = read(sample(name), name, asked=ImportOptions(domain="com.example")).document["events"]
+    [event] = read(sample(name), name, options=ImportOptions(domain="com.example")).document["events"]
     assert list(json.loads(event["data_schema"])["properties"]) == ["fullName", "email", "age"]
     assert json.loads(event["example"])["data"]["fullName"] == full_name
 

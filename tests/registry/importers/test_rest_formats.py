@@ -5,7 +5,7 @@ import json
 
 import pytest
 
-from registry.importers import ImportOptions, Sides, guessed_sides, read, with_sides
+from registry.importers import ImportOptions, Sides, apply_sides, guess_sides, read
 from registry.importers.source import read_source
 from registry.record.findings import InvalidRecord
 
@@ -77,7 +77,7 @@ components: {securitySchemes: {key: {type: apiKey, in: header, name: Key}}}
 paths: {/pay: {post: {callbacks: {paid: {'{$request.body#/url}/done': {post: {responses: {410: {}}}}}}}}}
 webhooks: {closed: {put: {}}}
 """)
-    document = with_sides(found.document, guessed_sides(found) or Sides(), Sides("bank", "shop", "provider"), {})
+    document = apply_sides(found.document, guess_sides(found) or Sides(), Sides("bank", "shop", "provider"), {})
     forth, back = document["contracts"]
     assert (forth["provider"], back["provider"], back["consumer"]) == ("bank", "shop", "bank")
     assert [(each["name"], each.get("path")) for each in back["operations"]] == [
@@ -90,7 +90,9 @@ webhooks: {closed: {put: {}}}
 
 def test_thousands_of_operations_are_narrowed_without_hiding_other_notes():
     paths = {f"/v2/r{n // 10}/{n}": {"get": {"tags": [f"t{n // 10}"]}} for n in range(2_500)}
-    found = read(json.dumps({"openapi": "3.1.0", "paths": paths}), asked=ImportOptions(only=("t249", "/v2/r1", "typo")))
+    found = read(
+        json.dumps({"openapi": "3.1.0", "paths": paths}), options=ImportOptions(only=("t249", "/v2/r1", "typo"))
+    )
     assert len(found.document["contracts"][0]["operations"]) == 20
     assert {"1,980 more operations are not selected.", "No operation has the tag or path typo."} <= {
         each.text for each in found.left_out
