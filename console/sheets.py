@@ -89,8 +89,8 @@ def _version(row: Row, revision: str) -> str:
 def _csv(rows: Iterator[Row]) -> Iterator[str]:
     for number, row in enumerate(rows):
         if not number:
-            yield sheet.line(row)
-        yield sheet.line(row.values())
+            yield sheet.format_row(row)
+        yield sheet.format_row(row.values())
 
 
 def _json(rows: Iterator[Row]) -> Iterator[str]:

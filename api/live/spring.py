@@ -102,7 +102,7 @@ def _properties(settings: dict[str, Any], times: Counter[str]) -> dict[str, Any]
     named = {
         name if times[name] == 1 else f"{integration}-{name}": each for name, each in settings["contracts"].items()
     }
-    tree, _ = resilience4j.configuration(settings | {"contracts": named})
+    tree, _ = resilience4j.build_configuration(settings | {"contracts": named})
     flat = dict(_flat(tree, ""))
     return flat | dict(_flat(settings, f"{PREFIX}{_step(integration, first=False)}"))
 

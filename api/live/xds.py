@@ -129,7 +129,7 @@ def _metadata(body: dict[str, Any], name: str) -> str:
 
 def _resources(grant: Grant, kind: str, authorities: str) -> list[dict[str, Any]]:
     documents = [_called(grant, holders.settings(each)) for each in grant.releases]
-    clusters, routes = envoy.resources(documents, authorities=authorities)
+    clusters, routes = envoy.build_resources(documents, authorities=authorities)
     return clusters if kind == "clusters" else routes
 
 

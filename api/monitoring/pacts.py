@@ -9,7 +9,7 @@ from api import query_params
 from api.endpoints import Endpoint, integration, named, said, url
 from api.openapi_decorators import described, query
 from api.shapes import Shape
-from registry.exporters.pact import PactFile, pacts
+from registry.exporters.pact import PactFile, build_pacts
 from registry.models import Version
 
 VERSION = (query("version", "A version such as 1.2, or draft or in-force. Default: the newest"),)
@@ -83,4 +83,4 @@ def _found(request: Request, slug: str) -> tuple[Version, list[PactFile]]:
     owner = integration(slug)
     wanted = query_params.of(request, {"version": ()})["version"]
     version = named(owner, wanted or (owner.current.version if owner.current else "draft"))
-    return version, pacts(version.record)
+    return version, build_pacts(version.record)

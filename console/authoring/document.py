@@ -11,10 +11,10 @@ from console import subject
 from console.authoring import outline
 from console.people import signed_in
 from console.requests import PageRequest
-from registry.exporters.pact import pacts
-from registry.exporters.paper import paper_rules
-from registry.exporters.saga import saga_svg
-from registry.exporters.topology import topology_svg
+from registry.exporters.pact import build_pacts
+from registry.exporters.paper import build_page_css
+from registry.exporters.saga import render_saga_svg
+from registry.exporters.topology import render_topology_svg
 from registry.models import Review, Revision, Role, SignOff, Version
 from registry.record import DesignRecord
 from registry.services.authoring import revisions
@@ -33,7 +33,7 @@ def document(request: PageRequest, slug: str) -> HttpResponse:
     version.revision.integration = integration
     record = version.record
     findings = revisions.findings(version.revision) if version.state in OPEN else []
-    topology = topology_svg(record)
+    topology = render_topology_svg(record)
     context = subject.head(integration, by=signed_in(request), tab="design") | {
         "version": version,
         "revision": version.revision,
@@ -46,8 +46,8 @@ def document(request: PageRequest, slug: str) -> HttpResponse:
         # Both diagrams come from the project's own exporters, which escape their text.
         "topology": mark_safe(topology),  # noqa: S308
         "topology_fits": _width(topology) <= MAX_SHRUNK_WIDTH,
-        "saga": mark_safe(saga_svg(record)) if record.saga.steps else "",  # noqa: S308
-        "pact_files": lambda: pacts(record),
+        "saga": mark_safe(render_saga_svg(record)) if record.saga.steps else "",  # noqa: S308
+        "pact_files": lambda: build_pacts(record),
         "scenario_results": scenario_results.last_results(version),
         "sign_offs": _sign_offs(version),
     }
@@ -60,7 +60,7 @@ def paper(request: PageRequest, slug: str) -> HttpResponse:
     version = subject.version(integration, request.GET.get("revision", ""))
     said = f"Version {version.number} · {(version.review or version.revision).get_state_display()}"
     return HttpResponse(
-        paper_rules(integration.name, said, version.content_hash),
+        build_page_css(integration.name, said, version.content_hash),
         content_type="text/css; charset=utf-8",
         headers={"Cache-Control": "private, max-age=31536000, immutable"},
     )

@@ -45,7 +45,7 @@ def exports(request: PageRequest, slug: str) -> HttpResponse:
 
 
 def _rows(record: DesignRecord, about: Cover, group: Iterable[exporters.Exporter]) -> Iterator[Row]:
-    for file in exporters.files(record, group):
+    for file in exporters.list_files(record, group):
         try:
             if not file.exporter.is_text:
                 yield Row(file)

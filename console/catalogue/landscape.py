@@ -9,7 +9,7 @@ from django.utils.safestring import mark_safe
 
 from console.catalogue import landscape_map as maps
 from console.requests import PageRequest
-from registry.exporters.landscape import NotArranged, TimedOut, landscape_mermaid
+from registry.exporters.landscape import LayoutError, LayoutTimeout, write_landscape_mermaid
 from registry.models import Environment, Integration, System, Team
 from registry.models.landscape import Wanted
 from registry.record import labels
@@ -40,15 +40,15 @@ def _draw(selection: maps.Shown) -> dict[str, Any]:
     """Return the map for the template, or why there is none."""
     try:
         svg = maps.drawn(selection, maps.address)
-    except NotArranged as error:
-        return {"map_timed_out": isinstance(error, TimedOut)}
+    except LayoutError as error:
+        return {"map_timed_out": isinstance(error, LayoutTimeout)}
     # The map comes from the project's own exporter, which escapes its text.
     return {"map": mark_safe(svg)}  # noqa: S308
 
 
 def mermaid(request: PageRequest) -> HttpResponse:
     """Download the same map as Mermaid text."""
-    text = landscape_mermaid(maps.shown(_wanted(request), _asked(request, "system")).graph)
+    text = write_landscape_mermaid(maps.shown(_wanted(request), _asked(request, "system")).graph)
     headers = {"Content-Disposition": 'attachment; filename="landscape.mmd"'}
     return HttpResponse(text, content_type="text/vnd.mermaid; charset=utf-8", headers=headers)
 

@@ -13,20 +13,20 @@ from registry import scoping
 from registry.exporters.landscape import (
     Graph,
     Layout,
+    LayoutError,
+    LayoutTimeout,
     Link,
-    NotArranged,
     Place,
     Reach,
-    TimedOut,
-    around_team,
     arrange,
-    blast_radius,
-    graph_of,
-    landscape_svg,
-    nearest,
-    question,
-    systems_of,
-    teams_graph,
+    build_graph,
+    build_layout_request,
+    build_teams_graph,
+    filter_systems,
+    find_blast_radius,
+    focus_on_team,
+    render_landscape_svg,
+    select_nearest,
 )
 from registry.models import landscape as rows
 from registry.models.landscape import Wanted
@@ -66,12 +66,12 @@ def shown(wanted: Wanted, system: str) -> Shown:
     if system:
         return _around(system, wanted)
     found = rows.agreements(wanted, MAX_OF_A_TEAM if wanted.team else MAX_AGREEMENTS)
-    graph = graph_of(found, rows.catalogued(_systems(found))) if found else Graph({}, ())
+    graph = build_graph(found, rows.catalogued(_systems(found))) if found else Graph({}, ())
     if found and _can_be_read(graph):
         return Shown(graph)
-    if found and wanted.team and _can_be_read(graph := around_team(graph, wanted.team)):
+    if found and wanted.team and _can_be_read(graph := focus_on_team(graph, wanted.team)):
         return Shown(graph)
-    uses = teams_graph(*_uses(wanted))
+    uses = build_teams_graph(*_uses(wanted))
     return Shown(uses, by_team=True) if uses.places else Shown()
 
 
@@ -81,15 +81,15 @@ def _can_be_read(graph: Graph) -> bool:
 
 def _around(system: str, wanted: Wanted) -> Shown:
     found, is_whole = rows.agreements_near(system, wanted)
-    graph = graph_of(found, rows.catalogued(_systems(found)))
+    graph = build_graph(found, rows.catalogued(_systems(found)))
     if system not in graph.places:
         return Shown()
-    affected = blast_radius(graph, system)
-    needed = systems_of(blast_radius(graph, system, backwards=True))
+    affected = find_blast_radius(graph, system)
+    needed = filter_systems(find_blast_radius(graph, system, backwards=True))
     return Shown(
-        nearest(graph, system, MAX_AROUND),
+        select_nearest(graph, system, MAX_AROUND),
         graph.places[system],
-        tuple(systems_of(affected)),
+        tuple(filter_systems(affected)),
         tuple(each for each in needed if each.steps == 1),
         frozenset(affected),
         is_whole,
@@ -118,9 +118,9 @@ def _uses(wanted: Wanted) -> tuple[list[tuple[str, str, int]], dict[str, str]]:
 
 def drawn(map_: Shown, address: Callable[[Place | Link], str]) -> str:
     """Return the SVG. Raises NotArranged if Graphviz failed, and TimedOut if it found no layout in time."""
-    answer = _find_layout(question(map_.graph))
+    answer = _find_layout(build_layout_request(map_.graph))
     focus = map_.focus.key if map_.focus else ""
-    return landscape_svg(map_.graph, Layout.read(answer), address=address, focus=focus, affected=map_.affected)
+    return render_landscape_svg(map_.graph, Layout.read(answer), address=address, focus=focus, affected=map_.affected)
 
 
 def _find_layout(graph_json: str) -> dict[str, Any]:
@@ -128,16 +128,16 @@ def _find_layout(graph_json: str) -> dict[str, Any]:
     key = f"landscape:layout:{_digest(graph_json)}"
     layout: dict[str, Any] | None = cache.get(key)
     if layout == {}:
-        raise TimedOut("took too long a moment ago")
+        raise LayoutTimeout("took too long a moment ago")
     if layout is not None:
         return layout
     try:
         layout = arrange(graph_json)
-    except TimedOut as error:
+    except LayoutTimeout as error:
         log.warning("The landscape was not arranged: it %s", error)
         cache.set(key, {}, A_MINUTE)
         raise
-    except NotArranged as error:
+    except LayoutError as error:
         log.error("The landscape was not arranged: it %s", error)
         raise
     cache.set(key, layout, A_DAY)

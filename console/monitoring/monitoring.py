@@ -12,8 +12,8 @@ from console.requests import PageRequest
 from registry import permissions
 from registry.models import Environment, Integration
 from registry.monitoring import RENDERINGS, Subject
-from registry.monitoring.alerts import budget
-from registry.monitoring.routes import plan
+from registry.monitoring.alerts import compute_budget
+from registry.monitoring.routes import build_plan
 from registry.record.monitoring import Metric
 from registry.services.monitoring import (
     badges,
@@ -47,12 +47,12 @@ def monitoring(request: PageRequest, slug: str) -> HttpResponse:
     context = subject.head(integration, by=by, tab="monitoring")
     design = next(designs.subjects(slug), None)
     if design is not None and integration.in_force is not None:
-        made = plan(design)
+        made = build_plan(design)
         lines = _lines(integration, design)
         places = [each.current.environment for each in lines]
         context |= {
             "alerts": [
-                (each, [(CHANNELS[route.channel], route) for route in made.routes_of(each)]) for each in made.alerts
+                (each, [(CHANNELS[route.channel], route) for route in made.find_routes(each)]) for each in made.alerts
             ],
             "left_out": made.left_out + made.unrouted,
             "sla": design.record.sla,
@@ -71,7 +71,7 @@ def monitoring(request: PageRequest, slug: str) -> HttpResponse:
 
 
 def _lines(integration: Integration, design: Subject) -> list[Line]:
-    performances, allowed = service_levels.by_environment(integration), budget(design)
+    performances, allowed = service_levels.by_environment(integration), compute_budget(design)
     return [
         Line(each, found, found.budget_left(allowed) if found else None)
         for each in current.by_environment(integration)

@@ -33,4 +33,4 @@ DIALECTS = (
 
 def find(name: str) -> Dialect | None:
     """Return the dialect with this name."""
-    return next((each for each in DIALECTS if each.name == name), None)
+    return next((dialect for dialect in DIALECTS if dialect.name == name), None)

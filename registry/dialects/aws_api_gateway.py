@@ -8,16 +8,16 @@ from .base import (
     Contract,
     Dialect,
 )
-from .parts import token_bucket
-from .shared import Reached, proxy
+from .parts import take_token_bucket
+from .shared import Target, make_proxy_writer
 
 LIBRARY = "API Gateway"
 MIN_TIMEOUT_MS, MAX_TIMEOUT_MS = 50, 30_000
 
 
-def _text(reached: list[Reached]) -> str:
+def _render(targets: list[Target]) -> str:
     resources = {}
-    for contract, there in reached:
+    for contract, address in targets:
         # Logical IDs only have letters and digits. Names of contracts have no capitals, so these stay unique.
         name = contract.name.replace("-", "X").replace(".", "Y")
         api = {"ApiId": {"Ref": f"{name}Api"}}
@@ -27,9 +27,9 @@ def _text(reached: list[Reached]) -> str:
                 **api,
                 "IntegrationType": "HTTP_PROXY",
                 "IntegrationMethod": "ANY",
-                "IntegrationUri": f"{there.origin}{there.safe_path}/{{proxy}}",
+                "IntegrationUri": f"{address.origin}{address.safe_path}/{{proxy}}",
                 "PayloadFormatVersion": "1.0",
-                "TimeoutInMillis": _timeout(contract),
+                "TimeoutInMillis": _pick_timeout(contract),
             },
             "Route": {
                 **api,
@@ -37,28 +37,28 @@ def _text(reached: list[Reached]) -> str:
                 "AuthorizationType": "AWS_IAM",
                 "Target": {"Fn::Sub": f"integrations/${{{name}Integration}}"},
             },
-            "Stage": {**api, "StageName": "$default", "AutoDeploy": True, **_throttling(contract)},
+            "Stage": {**api, "StageName": "$default", "AutoDeploy": True, **_build_throttling(contract)},
         }
         for kind, properties in parts.items():
             resources[name + kind] = {"Type": f"AWS::ApiGatewayV2::{kind}", "Properties": properties}
     return json.dumps({"AWSTemplateFormatVersion": "2010-09-09", "Resources": resources}, indent=2) + "\n"
 
 
-def _timeout(contract: Contract) -> int:
+def _pick_timeout(contract: Contract) -> int:
     if contract.take_retries():
         contract.lose_part("retry", "Doesn't retry. The timeout applies to the only attempt.")
-    paths = [each for each in ("timeouts.total_ms", "retry.attempt_timeout_ms") if contract.take(each)]
+    paths = [path for path in ("timeouts.total_ms", "retry.attempt_timeout_ms") if contract.take(path)]
     if not paths:
         contract.default("timeouts.total_ms", "Ends a call after 30 s.")
-    shortest = min(paths, key=contract.look, default="timeouts.total_ms")
+    shortest = min(paths, key=contract.peek, default="timeouts.total_ms")
     if shortest != "timeouts.total_ms":
         contract.lose("timeouts.total_ms", "The call ends with its only attempt.", Severity.HINT)
     return contract.within(shortest, MIN_TIMEOUT_MS, MAX_TIMEOUT_MS, LIBRARY, unit=" ms") or MAX_TIMEOUT_MS
 
 
-def _throttling(contract: Contract) -> dict[str, Any]:
+def _build_throttling(contract: Contract) -> dict[str, Any]:
     contract.lose_part("circuit_breaker", "Has no breaker.")
-    bucket = token_bucket(contract, "A token bucket, applied as well as possible within the quota of the account.")
+    bucket = take_token_bucket(contract, "A token bucket, applied as well as possible within the quota of the account.")
     if bucket is None:
         return {}
     per_minute, burst = bucket
@@ -72,5 +72,5 @@ AWS_API_GATEWAY = Dialect(
     "application/json",
     "live",
     "aws cloudformation deploy. Callers sign their requests with IAM, so that the provider isn't open to everyone.",
-    proxy(LIBRARY, _text),
+    make_proxy_writer(LIBRARY, _render),
 )

@@ -9,9 +9,9 @@ from .base import (
     Contract,
     Dialect,
 )
-from .nginx import silence
-from .parts import breaker_of, take_limit
-from .shared import Reached, proxy
+from .nginx import get_idle_timeout
+from .parts import take_breaker, take_limit
+from .shared import Target, make_proxy_writer
 
 VERSION = "2023-05-01-preview"
 SERVICE = f"""\
@@ -29,44 +29,49 @@ LIMITS = (
 )
 
 
-def _text(reached: list[Reached]) -> str:
+def _render(targets: list[Target]) -> str:
     blocks = [SERVICE]
-    for number, (contract, there) in enumerate(reached, 1):
+    for number, (contract, address) in enumerate(targets, 1):
         name, forced = contract.name.replace(".", "_"), contract.take_forced()
         backend = [
-            f"url: '{there.origin}{there.safe_path}'",
+            f"url: '{address.origin}{address.safe_path}'",
             "protocol: 'http'",
-            *([] if forced else _breaker(contract)),
+            *([] if forced else _build_breaker(contract)),
         ]
-        blocks.append(_resource(f"provider{number}", "backends", name, backend))
-        fragments = {"inbound": _inbound(contract, name, is_open=forced == "open"), "backend": _forwarding(contract)}
+        blocks.append(_render_resource(f"provider{number}", "backends", name, backend))
+        fragments = {
+            "inbound": _build_inbound(contract, name, is_open=forced == "open"),
+            "backend": _build_forwarding(contract),
+        }
         for section, fragment in fragments.items():
             lines = ["format: 'xml'", f"value: '{tostring(fragment, encoding='unicode')}'"]
-            after = f"  dependsOn: [provider{number}]\n"
-            blocks.append(_resource(f"{section}{number}", "policyFragments", f"{name}-{section}", lines, after))
+            depends_on = f"  dependsOn: [provider{number}]\n"
+            blocks.append(
+                _render_resource(f"{section}{number}", "policyFragments", f"{name}-{section}", lines, depends_on)
+            )
     return "\n".join(blocks)
 
 
-def _resource(symbol: str, kind: str, name: str, properties: list[str], more: str = "") -> str:
-    inside = "".join(f"    {each}\n" for each in properties)
+def _render_resource(symbol: str, kind: str, name: str, properties: list[str], extra: str = "") -> str:
+    body = "".join(f"    {line}\n" for line in properties)
     head = f"resource {symbol} 'Microsoft.ApiManagement/service/{kind}@{VERSION}'"
-    return f"{head} = {{\n  parent: service\n  name: '{name}'\n{more}  properties: {{\n{inside}  }}\n}}\n"
+    return f"{head} = {{\n  parent: service\n  name: '{name}'\n{extra}  properties: {{\n{body}  }}\n}}\n"
 
 
-def _breaker(contract: Contract) -> list[str]:
-    if (found := breaker_of(contract)) is None:
+def _build_breaker(contract: Contract) -> list[str]:
+    if (breaker := take_breaker(contract)) is None:
         return []
-    instead = f"Opens after {found.failures:,} failures in the window, however many calls succeed."
+    instead = f"Opens after {breaker.failures:,} failures in the window, however many calls succeed."
     contract.lose("circuit_breaker.failure_percent", instead)
     contract.lose("circuit_breaker.minimum_calls", "Only used to calculate the number of failures.", Severity.HINT)
     contract.lose("circuit_breaker.half_open_calls", "Closes without trial calls.")
     statuses = "statusCodeRanges: [{ min: 500, max: 599 }]"
-    condition = f"{{ count: {found.failures}, interval: 'PT{found.window_seconds}S', {statuses} }}"
-    rule = f"{{ name: 'failures', failureCondition: {condition}, tripDuration: 'PT{found.open_seconds}S' }}"
+    condition = f"{{ count: {breaker.failures}, interval: 'PT{breaker.window_seconds}S', {statuses} }}"
+    rule = f"{{ name: 'failures', failureCondition: {condition}, tripDuration: 'PT{breaker.open_seconds}S' }}"
     return [f"circuitBreaker: {{ rules: [{rule}] }}"]
 
 
-def _inbound(contract: Contract, backend: str, *, is_open: bool) -> Element:
+def _build_inbound(contract: Contract, backend: str, *, is_open: bool) -> Element:
     fragment = Element("fragment")
     if is_open:
         SubElement(SubElement(fragment, "return-response"), "set-status", code="503", reason="Service Unavailable")
@@ -81,19 +86,22 @@ def _inbound(contract: Contract, backend: str, *, is_open: bool) -> Element:
     return fragment
 
 
-def _forwarding(contract: Contract) -> Element:
+def _build_forwarding(contract: Contract) -> Element:
     contract.lose("retry.attempt_timeout_ms", "Only the response headers have a timeout.")
     contract.lose("timeouts.total_ms", "Only the response headers have a timeout.")
     contract.take("timeouts.read_ms")
-    if not silence(contract):
+    if not get_idle_timeout(contract):
         contract.default("timeouts.read_ms", "Waits 300 s for the response headers.", Severity.HINT)
-    fragment, retry = Element("fragment"), _retry(contract)
-    options = {"timeout-ms": str(silence(contract) or 300_000), "buffer-request-body": "true" if retry else "false"}
+    fragment, retry = Element("fragment"), _build_retry(contract)
+    options = {
+        "timeout-ms": str(get_idle_timeout(contract) or 300_000),
+        "buffer-request-body": "true" if retry else "false",
+    }
     SubElement(SubElement(fragment, "retry", retry) if retry else fragment, "forward-request", options)
     return fragment
 
 
-def _retry(contract: Contract) -> dict[str, str]:
+def _build_retry(contract: Contract) -> dict[str, str]:
     if not (retries := contract.take_retries()):
         return {}
     if contract.on_network_errors:
@@ -103,19 +111,19 @@ def _retry(contract: Contract) -> dict[str, str]:
         return {}
     conditions = [
         "context.Response != null",
-        " || ".join(f"context.Response.StatusCode == {each}" for each in contract.statuses),
+        " || ".join(f"context.Response.StatusCode == {status}" for status in contract.statuses),
     ]
     if not contract.is_idempotent(otherwise=ONLY_SAFE):
-        conditions.append(" || ".join(f'context.Request.Method == "{each}"' for each in SAFE_METHODS))
-    waits = [max(1, round(each / 1_000)) for each in contract.waits] or [1]
+        conditions.append(" || ".join(f'context.Request.Method == "{method}"' for method in SAFE_METHODS))
+    waits = [max(1, round(wait_ms / 1_000)) for wait_ms in contract.waits] or [1]
     options = {"count": str(retries), "interval": str(waits[0])}
     instead = f"Waits whole seconds: {waits[0]} s"
     if max(waits) > waits[0]:
         options |= {"delta": str(waits[0]), "max-interval": str(max(waits))}
         instead += f", then about twice as long each time, up to {max(waits)} s"
-    contract.differ("retry.delays_ms", f"{instead}.")
+    contract.note_difference("retry.delays_ms", f"{instead}.")
     contract.lose("retry.jitter", "Varies growing waits by 20 %.", Severity.HINT)
-    return {"condition": f"@({' && '.join(f'({each})' for each in conditions)})", **options}
+    return {"condition": f"@({' && '.join(f'({condition})' for condition in conditions)})", **options}
 
 
 AZURE_API_MANAGEMENT = Dialect(
@@ -125,5 +133,5 @@ AZURE_API_MANAGEMENT = Dialect(
     "text/plain",
     "live",
     "az deployment group create. Include the fragments in the inbound and backend sections of your API's policy.",
-    proxy("API Management", _text),
+    make_proxy_writer("API Management", _render),
 )

@@ -14,7 +14,7 @@ from ..record.policy import LIVE_PARTS
 Settings = Mapping[str, Any]
 """The settings of one integration in one environment, in the format in which they are served."""
 
-WAITS = ("strategy", "base_delay_ms", "multiplier", "max_delay_ms")
+WAIT_SETTINGS = ("strategy", "base_delay_ms", "multiplier", "max_delay_ms")
 """The values from which the waits are calculated. A dialect that uses `delays_ms` has covered them."""
 NOT_FOR_LIBRARIES = {
     "circuit_breaker.alert_after_seconds",
@@ -24,10 +24,10 @@ NOT_FOR_LIBRARIES = {
 """Settings for users and alerting, which no library has to support."""
 SAFE_METHODS = ("GET", "HEAD", "OPTIONS")
 ONLY_SAFE = "Retries GET, HEAD and OPTIONS only."
-TRUSTED = "/etc/ssl/certs/ca-certificates.crt"
+CA_BUNDLE = "/etc/ssl/certs/ca-certificates.crt"
 """The system's certificate authorities on Debian, Ubuntu and Alpine, and in the official images of the proxies."""
 ORDER = [f"{part}.{name}" for part, kind in LIVE_PARTS.items() for name in kind.model_fields]
-WEIGHT = list(Severity)
+SEVERITY_ORDER = list(Severity)
 
 
 @dataclass(frozen=True, slots=True)
@@ -54,10 +54,10 @@ class Loss:
     @property
     def about(self) -> str:
         """A short name of the part or value."""
-        where = self.path.rpartition("].")[2]
-        if where == self.path:
-            return self.contract or labels.format_field(where)
-        part, _, name = where.rpartition(".")
+        local_path = self.path.rpartition("].")[2]
+        if local_path == self.path:
+            return self.contract or labels.format_field(local_path)
+        part, _, name = local_path.rpartition(".")
         return f"{labels.format_field(name)} timeout" if part == "timeouts" else labels.format_field(name)
 
 
@@ -71,7 +71,7 @@ class Rendering:
     @property
     def is_refused(self) -> bool:
         """Whether the library would refuse any of the original values."""
-        return any(each.severity == Severity.ERROR for each in self.losses)
+        return any(loss.severity == Severity.ERROR for loss in self.losses)
 
 
 @dataclass(frozen=True, slots=True)
@@ -110,70 +110,70 @@ class Contract:
     def speaks_http(self) -> bool:
         return self.protocol in HTTP
 
-    def look(self, path: str) -> Any:
+    def peek(self, path: str) -> Any:
         """Return a value without marking it as used, or None if it is not stated."""
         part, _, name = path.partition(".")
-        found = self.settings.get(part)
-        return found.get(name) if name and isinstance(found, Mapping) else found
+        section = self.settings.get(part)
+        return section.get(name) if name and isinstance(section, Mapping) else section
 
     def take(self, path: str) -> Any:
         """Return a value and mark it as used, because the dialect expresses it exactly."""
         self.told.add(path)
-        return self.look(path)
+        return self.peek(path)
 
-    def lose(self, path: str, instead: str, severity: Severity = Severity.WARNING, *, said: str = "") -> None:
+    def lose(self, path: str, instead: str, severity: Severity = Severity.WARNING, *, designed: str = "") -> None:
         """Record a loss for a value that the dialect cannot express exactly. Missing values cause no loss."""
         self.told.add(path)
-        value = self.look(path)
+        value = self.peek(path)
         if value is None or value == []:
             return
         if path.endswith("retry.delays_ms"):
-            said = said or self.waits_in_words()
-        words = (
-            said
+            designed = designed or self.describe_waits()
+        description = (
+            designed
             or f"{labels.format_field(path.rpartition('.')[2])}: {labels.format_setting(path.rpartition('.')[2], value)}"
         )
         # A later loss for the same value is more precise, and replaces the earlier one.
         pointer = f"{self.pointer}.{path}"
-        self.losses = [each for each in self.losses if each.path != pointer]
-        self.losses.append(Loss(pointer, words, instead, severity))
+        self.losses = [loss for loss in self.losses if loss.path != pointer]
+        self.losses.append(Loss(pointer, description, instead, severity))
 
     def is_lost(self, path: str) -> bool:
         """Whether there is a loss for this value."""
-        return any(each.path == f"{self.pointer}.{path}" for each in self.losses)
+        return any(loss.path == f"{self.pointer}.{path}" for loss in self.losses)
 
-    def assume(self, path: str, instead: str, said: str = "") -> None:
+    def assume(self, path: str, instead: str, designed: str = "") -> None:
         """Record a value that the library assumes because the settings do not state one."""
-        said = said or f"{labels.format_field(path.rpartition('.')[2])}: not stated"
-        self.losses.append(Loss(f"{self.pointer}.{path}", said, instead, Severity.WARNING))
+        designed = designed or f"{labels.format_field(path.rpartition('.')[2])}: not stated"
+        self.losses.append(Loss(f"{self.pointer}.{path}", designed, instead, Severity.WARNING))
 
     def default(self, path: str, instead: str, severity: Severity = Severity.WARNING) -> None:
         """Record the library's default if the settings do not state the value."""
-        if self.look(path) in (None, []):
-            words = f"{labels.format_field(path.rpartition('.')[2])}: not stated"
-            self.losses.append(Loss(f"{self.pointer}.{path}", words, instead, severity))
+        if self.peek(path) in (None, []):
+            description = f"{labels.format_field(path.rpartition('.')[2])}: not stated"
+            self.losses.append(Loss(f"{self.pointer}.{path}", description, instead, severity))
 
-    def differ(self, path: str, instead: str, severity: Severity = Severity.WARNING) -> None:
+    def note_difference(self, path: str, instead: str, severity: Severity = Severity.WARNING) -> None:
         """Record what the library does, whether or not the settings state the value."""
         self.lose(path, instead, severity)
         self.default(path, instead, severity)
 
     def leave(self, part: str) -> None:
         """Mark a part as used because it has no effect with these settings, so that it causes no losses."""
-        self.told |= {f"{part}.{name}" for name in self.look(part) or {}}
+        self.told |= {f"{part}.{name}" for name in self.peek(part) or {}}
 
     def lose_part(self, part: str, instead: str, severity: Severity = Severity.WARNING) -> None:
         """Record one loss for a whole part instead of one for each value."""
-        stated = {name: value for name, value in (self.look(part) or {}).items() if value not in (None, [])}
-        named = {name: value for name, value in stated.items() if f"{part}.{name}" not in NOT_FOR_LIBRARIES}
-        self.told |= {f"{part}.{name}" for name in named}
-        if named:
-            known = LIVE_PARTS[part].model_fields
-            in_order = [name for name in known if name in named and not name.endswith("_action")]
-            in_order += [name for name in named if name not in known]
-            said = ", ".join(_briefly(name, named[name]) for name in in_order)
+        values = {name: value for name, value in (self.peek(part) or {}).items() if value not in (None, [])}
+        relevant = {name: value for name, value in values.items() if f"{part}.{name}" not in NOT_FOR_LIBRARIES}
+        self.told |= {f"{part}.{name}" for name in relevant}
+        if relevant:
+            part_fields = LIVE_PARTS[part].model_fields
+            in_order = [name for name in part_fields if name in relevant and not name.endswith("_action")]
+            in_order += [name for name in relevant if name not in part_fields]
+            description = ", ".join(_describe_setting(name, relevant[name]) for name in in_order)
             self.losses.append(
-                Loss(f"{self.pointer}.{part}", f"{labels.format_field(part)}: {said}", instead, severity)
+                Loss(f"{self.pointer}.{part}", f"{labels.format_field(part)}: {description}", instead, severity)
             )
 
     def lose_breaker_and_limits(self) -> None:
@@ -192,22 +192,22 @@ class Contract:
 
     def take_statuses(self, supported: Container[int]) -> list[int]:
         """Return the statuses to retry on that the library supports, and record a loss for the others."""
-        if others := [str(each) for each in self.statuses if each not in supported]:
+        if others := [str(status) for status in self.statuses if status not in supported]:
             self.lose("retry.retry_on_statuses", f"Can't retry on {', '.join(others)}.")
-        return [each for each in dict.fromkeys(self.statuses) if each in supported]
+        return [status for status in dict.fromkeys(self.statuses) if status in supported]
 
     def take_forced(self) -> str | None:
         """Return the state that an override forces. The other values of the circuit breaker then have no effect."""
-        forced: str | None = self.look("circuit_breaker.forced")
+        forced: str | None = self.peek("circuit_breaker.forced")
         if forced:
             self.leave("circuit_breaker")
         return forced
 
     def is_idempotent(self, *, otherwise: str) -> bool:
         """Return whether all methods may be retried. If not, record what the library does."""
-        if not self.look("idempotent"):
+        if not self.peek("idempotent"):
             self.assume("idempotent", otherwise, "Not marked as idempotent")
-        return bool(self.look("idempotent"))
+        return bool(self.peek("idempotent"))
 
     def within(self, path: str, low: int, high: int | None, library: str, *, unit: str = "") -> int | None:
         """Return an integer within the library's limits. A value outside them is replaced by the nearest limit, with an
@@ -216,11 +216,11 @@ class Contract:
         value: int | None = self.take(path)
         if value is None:
             return None
-        held = max(low, value if high is None else min(value, high))
-        if held != value:
+        clamped = max(low, value if high is None else min(value, high))
+        if clamped != value:
             bounds = f"less than {low:,}{unit}" if value < low else f"more than {high:,}{unit}"
-            self.lose(path, f"{library} refuses {bounds}: the file contains {held:,}{unit}.", Severity.ERROR)
-        return held
+            self.lose(path, f"{library} refuses {bounds}: the file contains {clamped:,}{unit}.", Severity.ERROR)
+        return clamped
 
     @property
     def retries(self) -> int | None:
@@ -239,61 +239,61 @@ class Contract:
     @property
     def waits(self) -> list[int]:
         """The maximum wait before each retry, in milliseconds."""
-        return list(self.look("retry.delays_ms") or [])
+        return list(self.peek("retry.delays_ms") or [])
 
     @property
     def statuses(self) -> list[int]:
-        return list(self.look("retry.retry_on_statuses") or [])
+        return list(self.peek("retry.retry_on_statuses") or [])
 
     @property
     def on_network_errors(self) -> bool:
         """Whether failed connections are retried."""
-        return bool(self.look("retry.retry_on_network_errors"))
+        return bool(self.peek("retry.retry_on_network_errors"))
 
-    def ends_ms(self, *, is_retried: bool) -> int | None:
+    def take_deadline_ms(self, *, is_retried: bool) -> int | None:
         """Return the time limit of the whole call in milliseconds. Without retries, the limit of one attempt also
         applies.
         """
-        total, attempt = self.take("timeouts.total_ms"), self.look("retry.attempt_timeout_ms")
+        total, attempt = self.take("timeouts.total_ms"), self.peek("retry.attempt_timeout_ms")
         if not is_retried:
             self.told.add("retry.attempt_timeout_ms")
-        return min((each for each in (total, None if is_retried else attempt) if each), default=None)
+        return min((limit for limit in (total, None if is_retried else attempt) if limit), default=None)
 
-    def waits_in_words(self) -> str:
-        waits = ", ".join(f"{each:,}" for each in self.waits) or "none"
+    def describe_waits(self) -> str:
+        waits = ", ".join(f"{wait:,}" for wait in self.waits) or "none"
         return f"Waits: {waits} ms"
 
     def finish(self, library: str) -> list[Loss]:
         """Return all losses in the order of the document. Settings that the dialect has not used are included."""
-        if "retry.delays_ms" in self.told or self.look("retry.delays_ms") == []:
-            self.told |= {f"retry.{name}" for name in WAITS} | {"retry.delays_ms"}
-        elif self.look("retry.delays_ms") is not None:
-            self.told |= {f"retry.{name}" for name in WAITS}
+        if "retry.delays_ms" in self.told or self.peek("retry.delays_ms") == []:
+            self.told |= {f"retry.{name}" for name in WAIT_SETTINGS} | {"retry.delays_ms"}
+        elif self.peek("retry.delays_ms") is not None:
+            self.told |= {f"retry.{name}" for name in WAIT_SETTINGS}
         for path in self.stated():
             if path not in self.told:
-                self.lose(path, self._idle(path) or f"{library} has no such setting.")
+                self.lose(path, self._explain_no_effect(path) or f"{library} has no such setting.")
         self.lose("idempotency_header", "Your code sets the header.", Severity.HINT)
-        if self.look("errors"):
-            said = f"{len(self.look('errors'))} rows of the error table"
-            self.lose("errors", "Your code has to handle them.", Severity.HINT, said=said)
+        if self.peek("errors"):
+            description = f"{len(self.peek('errors'))} rows of the error table"
+            self.lose("errors", "Your code has to handle them.", Severity.HINT, designed=description)
         position = {f"{self.pointer}.{path}": index for index, path in enumerate(ORDER)}
-        return sorted(self.losses, key=lambda each: position.get(each.path, len(position)))
+        return sorted(self.losses, key=lambda loss: position.get(loss.path, len(position)))
 
-    def _idle(self, path: str) -> str:
+    def _explain_no_effect(self, path: str) -> str:
         """Return why a value has no effect without another one, or an empty string."""
-        if path.startswith("retry.") and self.look("retry.max_retries") is None:
+        if path.startswith("retry.") and self.peek("retry.max_retries") is None:
             return "Omitted: the number of retries is not stated."
-        if path.startswith("circuit_breaker.") and self.look("circuit_breaker.failure_percent") is None:
+        if path.startswith("circuit_breaker.") and self.peek("circuit_breaker.failure_percent") is None:
             return "Omitted: the failure threshold is not stated."
         return ""
 
     def stated(self) -> Iterator[str]:
         """Yield the path of every stated value that a library should support."""
         for part in LIVE_PARTS:
-            found = self.look(part)
-            for name in found if isinstance(found, Mapping) else ():
+            section = self.peek(part)
+            for name in section if isinstance(section, Mapping) else ():
                 path = f"{part}.{name}"
-                if path not in NOT_FOR_LIBRARIES and self.look(path) not in (None, []):
+                if path not in NOT_FOR_LIBRARIES and self.peek(path) not in (None, []):
                     yield path
 
 
@@ -309,7 +309,7 @@ class Address:
     @property
     def is_name(self) -> bool:
         """Whether the host is a name, not an IP address."""
-        return _number(self.host) is None
+        return _normalize_ip(self.host) is None
 
     @property
     def in_url(self) -> str:
@@ -336,26 +336,26 @@ class Address:
         return f"http{'s' if self.is_tls else ''}://{self.authority}{self.path}"
 
 
-def address(contract: Contract) -> Address | None:
+def parse_address(contract: Contract) -> Address | None:
     """Return the parts of the endpoint. If there is no valid one, record a loss and return None."""
     try:
-        found = urlsplit(str(contract.look("endpoint") or ""))
-        port = found.port or (443 if found.scheme == "https" else 80)
+        url = urlsplit(str(contract.peek("endpoint") or ""))
+        port = url.port or (443 if url.scheme == "https" else 80)
     except ValueError:
-        found, port = urlsplit(""), 0
-    if not found.hostname or not port:
+        url, port = urlsplit(""), 0
+    if not url.hostname or not port:
         if "endpoint" in contract.told:
             return None
         contract.told.add("endpoint")
         instead = "Omitted: no endpoint in this environment."
-        lost = Loss(f"{contract.pointer}.endpoint", "No endpoint in this environment", instead, Severity.WARNING)
-        contract.losses.append(lost)
+        loss = Loss(f"{contract.pointer}.endpoint", "No endpoint in this environment", instead, Severity.WARNING)
+        contract.losses.append(loss)
         return None
-    host = _number(found.hostname) or found.hostname
-    return Address(host, port, found.scheme == "https", found.path.rstrip("/"))
+    host = _normalize_ip(url.hostname) or url.hostname
+    return Address(host, port, url.scheme == "https", url.path.rstrip("/"))
 
 
-def _number(host: str) -> str | None:
+def _normalize_ip(host: str) -> str | None:
     """Return an IP address in its canonical form, which certificates are compared with, or None for a name."""
     try:
         return str(ip_address(host))
@@ -363,40 +363,45 @@ def _number(host: str) -> str | None:
         return None
 
 
-def _briefly(name: str, value: Any) -> str:
+def _describe_setting(name: str, value: Any) -> str:
     """Add the name to a value such as `50 %`, but not to one such as `900 per minute`, which is clear without it."""
     text = labels.format_setting(name, value)
     return text if " per " in text else f"{labels.format_field(name).lower()} {text}"
 
 
-def contracts(settings: Settings) -> list[Contract]:
+def list_contracts(settings: Settings) -> list[Contract]:
     """Return the contracts of an integration's settings, sorted by name."""
-    return [Contract(name, each) for name, each in sorted((settings.get("contracts") or {}).items())]
-
-
-def speaking(settings: Settings, library: str, speaks: Callable[[Contract], bool]) -> tuple[list[Contract], list[Loss]]:
-    """Return the contracts that a library supports, and a loss for each of the others."""
-    found = contracts(settings)
-    left = [
-        Loss(each.pointer, labels.format_choice(each.protocol), f"{library} doesn't send it.", Severity.WARNING)
-        for each in found
-        if not speaks(each)
+    return [
+        Contract(name, contract_settings)
+        for name, contract_settings in sorted((settings.get("contracts") or {}).items())
     ]
-    return [each for each in found if speaks(each)], left
 
 
-def besides(settings: Settings) -> list[Loss]:
+def split_supported(
+    settings: Settings, library: str, is_supported: Callable[[Contract], bool]
+) -> tuple[list[Contract], list[Loss]]:
+    """Return the contracts that a library supports, and a loss for each of the others."""
+    contracts = list_contracts(settings)
+    losses = [
+        Loss(contract.pointer, labels.format_choice(contract.protocol), f"{library} doesn't send it.", Severity.WARNING)
+        for contract in contracts
+        if not is_supported(contract)
+    ]
+    return [contract for contract in contracts if is_supported(contract)], losses
+
+
+def list_non_contract_losses(settings: Settings) -> list[Loss]:
     """Return losses for settings outside the contracts, which these libraries do not support."""
     losses = []
     if topics := settings.get("topics"):
-        said = f"{len(topics)} topic{'s' if len(topics) > 1 else ''}"
-        losses.append(Loss("topics", said, "Your code reads them from the settings.", Severity.HINT))
+        description = f"{len(topics)} topic{'s' if len(topics) > 1 else ''}"
+        losses.append(Loss("topics", description, "Your code reads them from the settings.", Severity.HINT))
     if settings.get("tracing"):
         losses.append(Loss("tracing", "Headers and sampling", "Configure them in your tracer.", Severity.HINT))
     return losses
 
 
-def rendered(text: str, *losses: list[Loss]) -> Rendering:
+def build_rendering(text: str, *losses: list[Loss]) -> Rendering:
     """Return the rendered text with its losses, the most severe first."""
-    told = [loss for each in losses for loss in each]
-    return Rendering(text, tuple(sorted(told, key=lambda each: WEIGHT.index(each.severity))))
+    all_losses = [loss for group in losses for loss in group]
+    return Rendering(text, tuple(sorted(all_losses, key=lambda loss: SEVERITY_ORDER.index(loss.severity))))

@@ -10,23 +10,23 @@ CODES = {
 KNOWN_TO_ENVOY = ("DEADLINE_EXCEEDED", "INTERNAL", "RESOURCE_EXHAUSTED", "UNAVAILABLE")
 
 
-def codes(contract: Contract) -> list[str]:
+def list_codes(contract: Contract) -> list[str]:
     """Return the gRPC codes for a contract's HTTP statuses, without those that have no code."""
-    return sorted({CODES[each] for each in contract.statuses if each in CODES})
+    return sorted({CODES[status] for status in contract.statuses if status in CODES})
 
 
-def tell(contract: Contract, said: list[str]) -> None:
+def record_codes(contract: Contract, codes: list[str]) -> None:
     """Record which codes replace the HTTP statuses of the design, and how well they match."""
-    is_whole = {CODES.get(each) for each in contract.statuses} <= set(said)
-    contract.differ(
+    is_complete = {CODES.get(status) for status in contract.statuses} <= set(codes)
+    contract.note_difference(
         "retry.retry_on_statuses",
-        f"Retries the codes {', '.join(said) or 'none'}.",
-        Severity.HINT if is_whole else Severity.WARNING,
+        f"Retries the codes {', '.join(codes) or 'none'}.",
+        Severity.HINT if is_complete else Severity.WARNING,
     )
 
 
-def envoy_reasons(contract: Contract) -> list[str]:
+def list_envoy_reasons(contract: Contract) -> list[str]:
     """Return the codes as Envoy and Istio name them in retry conditions. They see gRPC errors as HTTP 200 responses."""
-    said = [each for each in codes(contract) if each in KNOWN_TO_ENVOY]
-    tell(contract, said)
-    return [each.lower().replace("_", "-") for each in said]
+    known_codes = [code for code in list_codes(contract) if code in KNOWN_TO_ENVOY]
+    record_codes(contract, known_codes)
+    return [code.lower().replace("_", "-") for code in known_codes]

@@ -12,38 +12,42 @@ from .base import (
     Loss,
     Rendering,
     Settings,
-    besides,
-    rendered,
-    speaking,
+    build_rendering,
+    list_non_contract_losses,
+    split_supported,
 )
-from .parts import breaker_of
-from .waits import jitter
+from .parts import take_breaker
+from .waits import take_jitter
 
 
 def write(settings: Settings) -> Rendering:
-    found, left = speaking(settings, "Dapr", lambda each: each.speaks_http)
-    first: dict[tuple[str | None, str], Contract] = {}
-    for each in found:
-        known = first.setdefault((each.look("consumer"), each.look("provider") or each.name), each)
-        if known is not each:
-            instead = f"Calls the same app as {known.name}, whose policy applies to both."
-            left.append(Loss(each.pointer, each.name, instead, Severity.WARNING))
-    text = yaml.safe_dump_all((_resource(each, *apps) for apps, each in first.items()), sort_keys=False, width=120)
-    losses = [loss for each in first.values() for loss in each.finish("Dapr")]
-    return rendered(text or "# No contract over HTTP.\n", losses, left, besides(settings))
+    contracts, skipped = split_supported(settings, "Dapr", lambda contract: contract.speaks_http)
+    by_apps: dict[tuple[str | None, str], Contract] = {}
+    for contract in contracts:
+        first_contract = by_apps.setdefault(
+            (contract.peek("consumer"), contract.peek("provider") or contract.name), contract
+        )
+        if first_contract is not contract:
+            instead = f"Calls the same app as {first_contract.name}, whose policy applies to both."
+            skipped.append(Loss(contract.pointer, contract.name, instead, Severity.WARNING))
+    text = yaml.safe_dump_all(
+        (_build_resource(contract, *apps) for apps, contract in by_apps.items()), sort_keys=False, width=120
+    )
+    losses = [loss for contract in by_apps.values() for loss in contract.finish("Dapr")]
+    return build_rendering(text or "# No contract over HTTP.\n", losses, skipped, list_non_contract_losses(settings))
 
 
-def _resource(contract: Contract, consumer: str | None, provider: str) -> dict[str, Any]:
+def _build_resource(contract: Contract, consumer: str | None, provider: str) -> dict[str, Any]:
     contract.lose_part("rate_limit", "Has no rate limit for outgoing calls.")
-    retry, attempt = _retry(contract), contract.take("retry.attempt_timeout_ms")
+    retry, attempt = _build_retry(contract), contract.take("retry.attempt_timeout_ms")
     if retry["maxRetries"]:
         contract.lose("timeouts.total_ms", "No timeout for all attempts together.")
     else:
-        attempt = contract.ends_ms(is_retried=False)
+        attempt = contract.take_deadline_ms(is_retried=False)
     policies = (
         ("retries", "retry", retry),
-        ("timeouts", "timeout", attempt and units.plain(attempt)),
-        ("circuitBreakers", "circuitBreaker", _breaker(contract)),
+        ("timeouts", "timeout", attempt and units.format_simple(attempt)),
+        ("circuitBreakers", "circuitBreaker", _build_breaker(contract)),
     )
     return {
         "apiVersion": "dapr.io/v1alpha1",
@@ -57,34 +61,34 @@ def _resource(contract: Contract, consumer: str | None, provider: str) -> dict[s
     }
 
 
-def _retry(contract: Contract) -> dict[str, Any]:
+def _build_retry(contract: Contract) -> dict[str, Any]:
     """Use constant waits, because a resource can't set the first wait or the factor of exponential ones."""
     if not (retries := contract.take_retries()):
         return {"maxRetries": 0}
     contract.is_idempotent(otherwise="Retries all methods.")
     if not contract.on_network_errors:
-        contract.differ("retry.retry_on_network_errors", "Always retries network errors.")
+        contract.note_difference("retry.retry_on_network_errors", "Always retries network errors.")
     contract.default("retry.retry_on_statuses", "Retries every failed status.")
     contract.default("retry.delays_ms", "Waits 5 s.")
     waits = contract.take("retry.delays_ms") or [5_000]
     wait = sum(waits) // len(waits)
     if len(set(waits)) > 1:
         contract.lose("retry.delays_ms", f"Waits {wait:,} ms each time.")
-    jitter(contract, "Dapr", "waits the full time", exact=("none",))
+    take_jitter(contract, "Dapr", "waits the full time", exact=("none",))
     matching = {"matching": {"httpStatusCodes": ",".join(map(str, contract.statuses))}} if contract.statuses else {}
-    return {"policy": "constant", "duration": units.plain(wait), "maxRetries": retries, **matching}
+    return {"policy": "constant", "duration": units.format_simple(wait), "maxRetries": retries, **matching}
 
 
-def _breaker(contract: Contract) -> dict[str, Any]:
-    if (found := breaker_of(contract)) is None:
+def _build_breaker(contract: Contract) -> dict[str, Any]:
+    if (breaker := take_breaker(contract)) is None:
         return {}
     contract.lose("circuit_breaker.window_seconds", "Counts in fixed periods.", Severity.HINT)
     contract.lose("circuit_breaker.failure_percent", "Also counts 4xx as failures.", Severity.HINT)
     return {
-        "trip": f"requests >= {found.minimum_calls} && totalFailures * 100 >= requests * {found.failure_percent}",
-        "interval": f"{found.window_seconds}s",
-        "timeout": f"{found.open_seconds}s",
-        "maxRequests": found.half_open_calls,
+        "trip": f"requests >= {breaker.minimum_calls} && totalFailures * 100 >= requests * {breaker.failure_percent}",
+        "interval": f"{breaker.window_seconds}s",
+        "timeout": f"{breaker.open_seconds}s",
+        "maxRequests": breaker.half_open_calls,
     }
 
 

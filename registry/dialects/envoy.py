@@ -7,139 +7,159 @@ from typing import Any
 import yaml
 
 from ..record.findings import Severity
-from .base import TRUSTED, Address, Contract, Dialect, Rendering, Settings, address, besides, rendered, speaking
-from .codes import envoy_reasons
-from .units import interval, seconds
-from .waits import curve, jitter
+from .base import (
+    CA_BUNDLE,
+    Address,
+    Contract,
+    Dialect,
+    Rendering,
+    Settings,
+    build_rendering,
+    list_non_contract_losses,
+    parse_address,
+    split_supported,
+)
+from .codes import list_envoy_reasons
+from .units import format_interval, format_seconds
+from .waits import fit_curve, take_jitter
 
 TYPES = "type.googleapis.com/envoy"
 CLUSTER = f"{TYPES}.config.cluster.v3.Cluster"
 ROUTES = f"{TYPES}.config.route.v3.RouteConfiguration"
 ROUTE_NAME = "registry"
 LISTENER_PORT = 15_001
-COUNTED = ("max_connections", "max_pending_requests", "max_requests", "max_retries")
+THRESHOLDS = ("max_connections", "max_pending_requests", "max_requests", "max_retries")
 UNLIMITED = 2**32 - 1
-USUAL_SILENCE_MS = 300_000
-FILLS_A_MINUTE = 1_200
+DEFAULT_IDLE_MS = 300_000
+FILLS_PER_MINUTE = 1_200
 
 
 def write(settings: Settings) -> Rendering:
     """Write the settings as a bootstrap file, with a listener on the local machine and the clusters behind it."""
-    found, left = speaking(settings, "Envoy", carried)
-    hosts = [host(each, each.name, [each.name]) for each in found]
+    contracts, skipped = split_supported(settings, "Envoy", is_supported)
+    hosts = [build_virtual_host(contract, contract.name, [contract.name]) for contract in contracts]
     static = {
-        "listeners": [_listener(route_configuration(hosts))],
-        "clusters": [cluster(each, each.name) for each in found],
+        "listeners": [_build_listener(build_route_configuration(hosts))],
+        "clusters": [build_cluster(contract, contract.name) for contract in contracts],
     }
-    losses = [loss for each in found for loss in each.finish("Envoy")]
+    losses = [loss for contract in contracts for loss in contract.finish("Envoy")]
     text = yaml.safe_dump({"static_resources": static}, sort_keys=False, width=120)
-    return rendered(text, losses, left, besides(settings))
+    return build_rendering(text, losses, skipped, list_non_contract_losses(settings))
 
 
-def carried(contract: Contract) -> bool:
+def is_supported(contract: Contract) -> bool:
     """Whether Envoy supports the protocol of this contract."""
     return contract.speaks_http or contract.protocol in ("grpc", "websocket")
 
 
-def resources(
+def build_resources(
     documents: Iterable[Settings], *, authorities: str = ""
 ) -> tuple[list[dict[str, Any]], list[dict[str, Any]]]:
     """Return the clusters and routes of several integrations for xDS. Their names include that of the integration.
 
     `authorities` is the path of the certificate authorities on Envoy's machine, if it is not the default.
     """
-    found = [(each, one["integration"]) for one in documents for each in speaking(one, "Envoy", carried)[0]]
-    times = Counter(each.name for each, _ in found)
-    named = [(each, f"{integration}/{each.name}", integration) for each, integration in found]
-    clusters = [{"@type": CLUSTER, **cluster(each, name, authorities)} for each, name, _ in named]
-    hosts = [
-        host(each, name, [f"{each.name}.{integration}"] + [each.name] * (times[each.name] == 1))
-        for each, name, integration in named
+    pairs = [
+        (contract, settings["integration"])
+        for settings in documents
+        for contract in split_supported(settings, "Envoy", is_supported)[0]
     ]
-    return clusters, [{"@type": ROUTES, **route_configuration(_no_domain_twice(hosts))}]
+    name_counts = Counter(contract.name for contract, _ in pairs)
+    entries = [(contract, f"{integration}/{contract.name}", integration) for contract, integration in pairs]
+    clusters = [{"@type": CLUSTER, **build_cluster(contract, name, authorities)} for contract, name, _ in entries]
+    hosts = [
+        build_virtual_host(
+            contract, name, [f"{contract.name}.{integration}"] + [contract.name] * (name_counts[contract.name] == 1)
+        )
+        for contract, name, integration in entries
+    ]
+    return clusters, [{"@type": ROUTES, **build_route_configuration(_drop_duplicate_domains(hosts))}]
 
 
-def _no_domain_twice(hosts: list[dict[str, Any]]) -> list[dict[str, Any]]:
+def _drop_duplicate_domains(hosts: list[dict[str, Any]]) -> list[dict[str, Any]]:
     """Remove repeated domains, because Envoy refuses all virtual hosts if two have the same domain."""
-    times = Counter(domain for each in hosts for domain in each["domains"])
-    kept = [each | {"domains": [domain for domain in each["domains"] if times[domain] == 1]} for each in hosts]
-    return [each for each in kept if each["domains"]]
+    counts = Counter(domain for virtual_host in hosts for domain in virtual_host["domains"])
+    filtered = [
+        virtual_host | {"domains": [domain for domain in virtual_host["domains"] if counts[domain] == 1]}
+        for virtual_host in hosts
+    ]
+    return [virtual_host for virtual_host in filtered if virtual_host["domains"]]
 
 
-def cluster(contract: Contract, name: str, authorities: str = "") -> dict[str, Any]:
+def build_cluster(contract: Contract, name: str, authorities: str = "") -> dict[str, Any]:
     """Return the cluster with the provider's address, its timeouts and its circuit breaker."""
-    found = address(contract)
+    provider = parse_address(contract)
     # By default, Envoy prefers IPv6 addresses, even on hosts without an IPv6 connection.
-    said: dict[str, Any] = {"name": name, "type": "STRICT_DNS", "dns_lookup_family": "V4_PREFERRED"}
+    config: dict[str, Any] = {"name": name, "type": "STRICT_DNS", "dns_lookup_family": "V4_PREFERRED"}
     if connect := contract.take("timeouts.connect_ms"):
-        said["connect_timeout"] = seconds(connect)
+        config["connect_timeout"] = format_seconds(connect)
     contract.default("timeouts.connect_ms", "Waits 5 s for a connection.", Severity.HINT)
-    endpoints = [_endpoint(found)] if found else []
-    said["load_assignment"] = {"cluster_name": name, "endpoints": [{"lb_endpoints": endpoints}] if found else []}
-    if outliers := _outliers(contract):
-        said["outlier_detection"] = outliers
+    endpoints = [_build_endpoint(provider)] if provider else []
+    config["load_assignment"] = {"cluster_name": name, "endpoints": [{"lb_endpoints": endpoints}] if provider else []}
+    if outliers := _build_outlier_detection(contract):
+        config["outlier_detection"] = outliers
         # Otherwise, Envoy keeps sending requests to a provider after all of its hosts have failed.
-        said["common_lb_config"] = {"healthy_panic_threshold": {"value": 0}}
+        config["common_lb_config"] = {"healthy_panic_threshold": {"value": 0}}
     # By default, Envoy allows 3 retries and 1,024 requests at the same time, and answers others with a 503.
-    most = 0 if contract.take("circuit_breaker.forced") == "open" else UNLIMITED
-    said["circuit_breakers"] = {"thresholds": [dict.fromkeys(COUNTED, most)]}
+    limit = 0 if contract.take("circuit_breaker.forced") == "open" else UNLIMITED
+    config["circuit_breakers"] = {"thresholds": [dict.fromkeys(THRESHOLDS, limit)]}
     if contract.protocol == "grpc":
-        said["typed_extension_protocol_options"] = {
+        config["typed_extension_protocol_options"] = {
             "envoy.extensions.upstreams.http.v3.HttpProtocolOptions": {
                 "@type": f"{TYPES}.extensions.upstreams.http.v3.HttpProtocolOptions",
                 "explicit_http_config": {"http2_protocol_options": {}},
             }
         }
-    if found and found.is_tls:
-        said["transport_socket"] = {
+    if provider and provider.is_tls:
+        config["transport_socket"] = {
             "name": "envoy.transport_sockets.tls",
-            "typed_config": _tls(found, authorities or TRUSTED),
+            "typed_config": _build_tls(provider, authorities or CA_BUNDLE),
         }
-    return said
+    return config
 
 
-def _tls(found: Address, authorities: str) -> dict[str, Any]:
+def _build_tls(provider: Address, authorities: str) -> dict[str, Any]:
     """Return the TLS settings. Without a validation context, Envoy accepts any certificate."""
-    name = {"san_type": "DNS" if found.is_name else "IP_ADDRESS", "matcher": {"exact": found.host}}
+    name = {"san_type": "DNS" if provider.is_name else "IP_ADDRESS", "matcher": {"exact": provider.host}}
     validation = {"trusted_ca": {"filename": authorities}, "match_typed_subject_alt_names": [name]}
-    said = {
+    config = {
         "@type": f"{TYPES}.extensions.transport_sockets.tls.v3.UpstreamTlsContext",
         "common_tls_context": {"validation_context": validation},
     }
-    return said | ({"sni": found.host} if found.is_name else {})
+    return config | ({"sni": provider.host} if provider.is_name else {})
 
 
-def host(contract: Contract, name: str, domains: list[str]) -> dict[str, Any]:
+def build_virtual_host(contract: Contract, name: str, domains: list[str]) -> dict[str, Any]:
     """Return the virtual host that routes requests to a contract's provider."""
-    found = address(contract)
+    provider = parse_address(contract)
     action: dict[str, Any] = {"cluster": name}
-    if found and found.path:
-        action["prefix_rewrite"] = f"{found.path}/"
-    if found:
-        action["host_rewrite_literal"] = found.authority
-    action |= _whole_call(contract)
-    if policy := _retries(contract):
+    if provider and provider.path:
+        action["prefix_rewrite"] = f"{provider.path}/"
+    if provider:
+        action["host_rewrite_literal"] = provider.authority
+    action |= _build_call_timeout(contract)
+    if policy := _build_retry_policy(contract):
         action["retry_policy"] = policy
     if contract.protocol == "websocket":
         action["upgrade_configs"] = [{"upgrade_type": "websocket"}]
     route: dict[str, Any] = {"match": {"prefix": "/"}, "route": action}
-    if limit := _limit(contract):
+    if limit := _build_rate_limit(contract):
         route["typed_per_filter_config"] = {"envoy.filters.http.local_ratelimit": limit}
     return {"name": name, "domains": domains, "routes": [route]}
 
 
-def route_configuration(hosts: list[dict[str, Any]]) -> dict[str, Any]:
+def build_route_configuration(hosts: list[dict[str, Any]]) -> dict[str, Any]:
     return {"name": ROUTE_NAME, "virtual_hosts": hosts}
 
 
-def _endpoint(found: Address) -> dict[str, Any]:
-    return {"endpoint": {"address": {"socket_address": {"address": found.host, "port_value": found.port}}}}
+def _build_endpoint(provider: Address) -> dict[str, Any]:
+    return {"endpoint": {"address": {"socket_address": {"address": provider.host, "port_value": provider.port}}}}
 
 
-def _outliers(contract: Contract) -> dict[str, Any]:
-    percent = contract.look("circuit_breaker.failure_percent")
-    opened = contract.look("circuit_breaker.open_seconds")
-    if contract.look("circuit_breaker.forced") == "closed":
+def _build_outlier_detection(contract: Contract) -> dict[str, Any]:
+    percent = contract.peek("circuit_breaker.failure_percent")
+    open_seconds = contract.peek("circuit_breaker.open_seconds")
+    if contract.peek("circuit_breaker.forced") == "closed":
         contract.leave("circuit_breaker")
         return {}
     if not percent:
@@ -150,7 +170,7 @@ def _outliers(contract: Contract) -> dict[str, Any]:
     contract.default("circuit_breaker.window_seconds", "Checks every 10 s.", Severity.HINT)
     contract.default("circuit_breaker.open_seconds", "Ejects a host for 30 s, longer each time.", Severity.HINT)
     contract.default("circuit_breaker.minimum_calls", "Needs at least 50 calls per host.")
-    said: dict[str, Any] = {
+    config: dict[str, Any] = {
         "failure_percentage_threshold": percent,
         "enforcing_failure_percentage": 100,
         "failure_percentage_minimum_hosts": 1,
@@ -159,66 +179,69 @@ def _outliers(contract: Contract) -> dict[str, Any]:
         "max_ejection_percent": 100,
     }
     if minimum := contract.take("circuit_breaker.minimum_calls"):
-        said["failure_percentage_request_volume"] = minimum
-    if window := contract.look("circuit_breaker.window_seconds"):
-        said["interval"] = f"{window}s"
-    if opened:
+        config["failure_percentage_request_volume"] = minimum
+    if window := contract.peek("circuit_breaker.window_seconds"):
+        config["interval"] = f"{window}s"
+    if open_seconds:
         contract.take("circuit_breaker.open_seconds")
         # The same as the maximum. Otherwise, each ejection lasts longer than the previous one.
-        said["base_ejection_time"] = said["max_ejection_time"] = f"{opened}s"
-    return said
+        config["base_ejection_time"] = config["max_ejection_time"] = f"{open_seconds}s"
+    return config
 
 
-def _whole_call(contract: Contract) -> dict[str, Any]:
+def _build_call_timeout(contract: Contract) -> dict[str, Any]:
     """Return the time limit of the whole call. By default, Envoy ends it after 15 s, or after 5 idle minutes."""
-    ends = contract.ends_ms(is_retried=contract.is_retried())
+    deadline_ms = contract.take_deadline_ms(is_retried=contract.is_retried())
     if contract.protocol == "websocket":
-        contract.differ("timeouts.total_ms", "Closes an idle connection after 5 minutes.")
-        return {"timeout": seconds(ends or 0)}
-    if not ends:
+        contract.note_difference("timeouts.total_ms", "Closes an idle connection after 5 minutes.")
+        return {"timeout": format_seconds(deadline_ms or 0)}
+    if not deadline_ms:
         contract.default("timeouts.total_ms", "Ends a call after 5 minutes without data.", Severity.HINT)
         return {"timeout": "0s"}
-    said = {"timeout": seconds(ends)}
-    return said | ({"idle_timeout": said["timeout"]} if ends > USUAL_SILENCE_MS else {})
+    config = {"timeout": format_seconds(deadline_ms)}
+    return config | ({"idle_timeout": config["timeout"]} if deadline_ms > DEFAULT_IDLE_MS else {})
 
 
-def _retries(contract: Contract) -> dict[str, Any]:
+def _build_retry_policy(contract: Contract) -> dict[str, Any]:
     statuses = contract.take("retry.retry_on_statuses") or []
     on_errors = contract.take("retry.retry_on_network_errors")
     attempt = contract.take("retry.attempt_timeout_ms")
-    read = contract.look("timeouts.read_ms")
-    silence = {"per_try_idle_timeout": seconds(read)} if read else {}
+    read = contract.peek("timeouts.read_ms")
+    idle_timeout = {"per_try_idle_timeout": format_seconds(read)} if read else {}
     contract.lose("timeouts.read_ms", "Applies to any pause, not only to the first byte.", Severity.HINT)
     if not contract.is_retried():
         contract.told |= {"retry.jitter", "retry.delays_ms"}
-        return {"num_retries": 0, **silence} if read else {}
+        return {"num_retries": 0, **idle_timeout} if read else {}
     reasons = ["retriable-status-codes"] * bool(statuses)
     reasons += ["connect-failure", "refused-stream", "reset"] * bool(on_errors)
     if contract.protocol == "grpc":
-        reasons += envoy_reasons(contract)
-    said: dict[str, Any] = {"retry_on": ",".join(reasons), "num_retries": contract.retries}
+        reasons += list_envoy_reasons(contract)
+    config: dict[str, Any] = {"retry_on": ",".join(reasons), "num_retries": contract.retries}
     if attempt:
-        said["per_try_timeout"] = seconds(attempt)
-    said |= silence
+        config["per_try_timeout"] = format_seconds(attempt)
+    config |= idle_timeout
     if statuses:
-        said["retriable_status_codes"] = statuses
-    if not contract.look("idempotent"):
+        config["retriable_status_codes"] = statuses
+    if not contract.peek("idempotent"):
         contract.assume("idempotent", "Retries POST as well.", "Not marked as idempotent")
     contract.default("retry.delays_ms", "Starts with up to 25 ms and increases.", Severity.HINT)
-    if found := curve(contract, factor=2.0):
-        jitter(contract, "Envoy", "uses a random delay between 0 and the full value", exact=("full",))
-        said["retry_back_off"] = {"base_interval": seconds(found.first), "max_interval": seconds(found.cap)}
-    if statuses:
-        longest = contract.look("timeouts.total_ms") or 300_000
-        said["rate_limited_retry_back_off"] = {
-            "reset_headers": [{"name": "Retry-After", "format": "SECONDS"}],
-            "max_interval": seconds(longest),
+    if backoff := fit_curve(contract, factor=2.0):
+        take_jitter(contract, "Envoy", "uses a random delay between 0 and the full value", exact=("full",))
+        config["retry_back_off"] = {
+            "base_interval": format_seconds(backoff.first),
+            "max_interval": format_seconds(backoff.cap),
         }
-    return said
+    if statuses:
+        longest = contract.peek("timeouts.total_ms") or 300_000
+        config["rate_limited_retry_back_off"] = {
+            "reset_headers": [{"name": "Retry-After", "format": "SECONDS"}],
+            "max_interval": format_seconds(longest),
+        }
+    return config
 
 
-def _limit(contract: Contract) -> dict[str, Any]:
-    rpm, burst = contract.look("rate_limit.requests_per_minute"), contract.look("rate_limit.burst_per_second")
+def _build_rate_limit(contract: Contract) -> dict[str, Any]:
+    rpm, burst = contract.peek("rate_limit.requests_per_minute"), contract.peek("rate_limit.burst_per_second")
     contract.lose("rate_limit.daily_quota", "A token bucket can't count calls per day.")
     contract.told |= {"rate_limit.daily_action"}
     for path in ("requests_per_minute_action", "burst_action"):
@@ -229,7 +252,7 @@ def _limit(contract: Contract) -> dict[str, Any]:
     limit = {
         "@type": f"{TYPES}.extensions.filters.http.local_ratelimit.v3.LocalRateLimit",
         "stat_prefix": "registry",
-        "token_bucket": _bucket(contract, rpm, burst),
+        "token_bucket": _build_bucket(contract, rpm, burst),
         "filter_enabled": {"default_value": {"numerator": 100}},
         "filter_enforced": {"default_value": {"numerator": 100}},
     }
@@ -237,7 +260,7 @@ def _limit(contract: Contract) -> dict[str, Any]:
     return limit | ({"rate_limited_as_resource_exhausted": True} if contract.protocol == "grpc" else {})
 
 
-def _bucket(contract: Contract, rpm: int | None, burst: int | None) -> dict[str, Any]:
+def _build_bucket(contract: Contract, rpm: int | None, burst: int | None) -> dict[str, Any]:
     """Return a token bucket with the size of the allowed burst, which is refilled at the rate of the limit."""
     if not rpm:
         assert burst
@@ -245,27 +268,27 @@ def _bucket(contract: Contract, rpm: int | None, burst: int | None) -> dict[str,
             "rate_limit.burst_per_second", f"A token bucket: up to {2 * burst:,} in one second.", Severity.HINT
         )
         return {"max_tokens": burst, "tokens_per_fill": burst, "fill_interval": "1s"}
-    held = min(burst or rpm, rpm)
+    capacity = min(burst or rpm, rpm)
     contract.lose(
         "rate_limit.requests_per_minute",
-        f"A token bucket in each Envoy: up to {held + rpm:,} in the first minute.",
+        f"A token bucket in each Envoy: up to {capacity + rpm:,} in the first minute.",
         Severity.HINT,
     )
     contract.lose(
         "rate_limit.burst_per_second",
-        f"A token bucket: up to {held + -(-rpm // 60):,} in one second.",
+        f"A token bucket: up to {capacity + -(-rpm // 60):,} in one second.",
         Severity.HINT,
     )
     # Envoy allows a refill every 50 ms at most.
-    tokens = -(-rpm // FILLS_A_MINUTE)
+    tokens = -(-rpm // FILLS_PER_MINUTE)
     return {
-        "max_tokens": held,
+        "max_tokens": capacity,
         "tokens_per_fill": tokens,
-        "fill_interval": interval(60 * tokens / rpm),
+        "fill_interval": format_interval(60 * tokens / rpm),
     }
 
 
-def _listener(routes: dict[str, Any]) -> dict[str, Any]:
+def _build_listener(routes: dict[str, Any]) -> dict[str, Any]:
     filters = {
         "local_ratelimit": {
             "@type": f"{TYPES}.extensions.filters.http.local_ratelimit.v3.LocalRateLimit",
@@ -278,12 +301,12 @@ def _listener(routes: dict[str, Any]) -> dict[str, Any]:
         "stat_prefix": "registry",
         "route_config": routes,
         "http_filters": [
-            {"name": f"envoy.filters.http.{name}", "typed_config": each} for name, each in filters.items()
+            {"name": f"envoy.filters.http.{name}", "typed_config": config} for name, config in filters.items()
         ],
     }
     chain = {"filters": [{"name": "envoy.filters.network.http_connection_manager", "typed_config": manager}]}
-    here = {"socket_address": {"address": "127.0.0.1", "port_value": LISTENER_PORT}}
-    return {"name": "registry", "address": here, "filter_chains": [chain]}
+    local_address = {"socket_address": {"address": "127.0.0.1", "port_value": LISTENER_PORT}}
+    return {"name": "registry", "address": local_address, "filter_chains": [chain]}
 
 
 ENVOY = Dialect(
@@ -293,6 +316,6 @@ ENVOY = Dialect(
     "application/yaml",
     "restart",
     "A file is read when Envoy starts; by xDS it follows every release. Call 127.0.0.1:15001 with the contract's name "
-    f"as Host. Providers are verified with {TRUSTED}: change the path if yours is different.",
+    f"as Host. Providers are verified with {CA_BUNDLE}: change the path if yours is different.",
     write,
 )

@@ -11,68 +11,76 @@ from .base import (
     Dialect,
     Rendering,
     Settings,
-    besides,
-    rendered,
-    speaking,
+    build_rendering,
+    list_non_contract_losses,
+    split_supported,
 )
-from .parts import breaker_of, lose_daily_quota, take_limit
-from .waits import curve, jitter
+from .parts import lose_daily_quota, take_breaker, take_limit
+from .waits import fit_curve, take_jitter
 
 LIBRARY = "Envoy Gateway"
 
 
 def write(settings: Settings) -> Rendering:
-    found, left = speaking(settings, LIBRARY, lambda each: each.speaks_http)
-    text = yaml.safe_dump_all(map(_policy, found), sort_keys=False) or "# No contract over HTTP.\n"
-    return rendered(text, [loss for each in found for loss in each.finish(LIBRARY)], left, besides(settings))
+    contracts, skipped = split_supported(settings, LIBRARY, lambda contract: contract.speaks_http)
+    text = yaml.safe_dump_all(map(_build_policy, contracts), sort_keys=False) or "# No contract over HTTP.\n"
+    return build_rendering(
+        text,
+        [loss for contract in contracts for loss in contract.finish(LIBRARY)],
+        skipped,
+        list_non_contract_losses(settings),
+    )
 
 
-def _policy(contract: Contract) -> dict[str, Any]:
-    retry = _retry(contract)
+def _build_policy(contract: Contract) -> dict[str, Any]:
+    retry = _build_retry(contract)
     spec = {
         "targetRefs": [{"group": "gateway.networking.k8s.io", "kind": "HTTPRoute", "name": contract.name}],
         "retry": retry,
-        "timeout": _timeouts(contract, is_retried=bool(retry)),
-        "rateLimit": _limit(contract),
-        **_breaker(contract),
+        "timeout": _build_timeouts(contract, is_retried=bool(retry)),
+        "rateLimit": _build_rate_limit(contract),
+        **_build_breaker(contract),
     }
     return {
         "apiVersion": "gateway.envoyproxy.io/v1alpha1",
         "kind": "BackendTrafficPolicy",
         "metadata": {"name": contract.name},
-        "spec": {name: each for name, each in spec.items() if each},
+        "spec": {name: section for name, section in spec.items() if section},
     }
 
 
-def _retry(contract: Contract) -> dict[str, Any]:
+def _build_retry(contract: Contract) -> dict[str, Any]:
     if not (retries := contract.take_retries()):
         return {}
     contract.is_idempotent(otherwise="Retries all methods.")
     errors = ["connect-failure", "refused-stream", "reset"] if contract.on_network_errors else []
-    each: dict[str, Any] = {}
+    per_retry: dict[str, Any] = {}
     if attempt := contract.take("retry.attempt_timeout_ms"):
-        each["timeout"] = units.compound(attempt)
+        per_retry["timeout"] = units.format_compound(attempt)
     contract.default("retry.delays_ms", "Waits up to 25 ms, and twice as long each time, up to 250 ms.")
-    if found := curve(contract, factor=2.0):
-        each["backOff"] = {"baseInterval": units.compound(found.first), "maxInterval": units.compound(found.cap)}
-        jitter(contract, "Envoy", "waits a random share of each delay", exact=("full",))
+    if backoff := fit_curve(contract, factor=2.0):
+        per_retry["backOff"] = {
+            "baseInterval": units.format_compound(backoff.first),
+            "maxInterval": units.format_compound(backoff.cap),
+        }
+        take_jitter(contract, "Envoy", "waits a random share of each delay", exact=("full",))
     reasons = {"triggers": [*errors, "retriable-status-codes"], "httpStatusCodes": contract.statuses}
-    return {"numRetries": retries, "retryOn": reasons, "perRetry": each}
+    return {"numRetries": retries, "retryOn": reasons, "perRetry": per_retry}
 
 
-def _timeouts(contract: Contract, *, is_retried: bool) -> dict[str, Any]:
-    found = {}
+def _build_timeouts(contract: Contract, *, is_retried: bool) -> dict[str, Any]:
+    timeouts = {}
     contract.default("timeouts.connect_ms", "Waits 10 s for a connection.", Severity.HINT)
     if connect := contract.take("timeouts.connect_ms"):
-        found["tcp"] = {"connectTimeout": units.compound(connect)}
-    if total := contract.ends_ms(is_retried=is_retried):
-        found["http"] = {"requestTimeout": units.compound(total)}
+        timeouts["tcp"] = {"connectTimeout": units.format_compound(connect)}
+    if total := contract.take_deadline_ms(is_retried=is_retried):
+        timeouts["http"] = {"requestTimeout": units.format_compound(total)}
     else:
         contract.default("timeouts.total_ms", "Ends a call after 15 s.")
-    return found
+    return timeouts
 
 
-def _limit(contract: Contract) -> dict[str, Any]:
+def _build_rate_limit(contract: Contract) -> dict[str, Any]:
     lose_daily_quota(contract)
     for name, unit in (("requests_per_minute", "Minute"), ("burst_per_second", "Second")):
         if limit := take_limit(contract, name, "A token bucket in each Envoy, which starts full."):
@@ -80,16 +88,16 @@ def _limit(contract: Contract) -> dict[str, Any]:
     return {}
 
 
-def _breaker(contract: Contract) -> dict[str, Any]:
+def _build_breaker(contract: Contract) -> dict[str, Any]:
     if contract.take_forced() == "open":
         return {"faultInjection": {"abort": {"httpStatus": 503, "percentage": 100}}}
-    if (found := breaker_of(contract)) is None:
+    if (breaker := take_breaker(contract)) is None:
         return {}
-    instead = f"Removes an instance after {found.failures:,} failures in a row, for longer each time."
+    instead = f"Removes an instance after {breaker.failures:,} failures in a row, for longer each time."
     contract.lose_part("circuit_breaker", instead)
     passive = {
-        "consecutive5XxErrors": found.failures,
-        "baseEjectionTime": units.compound(found.open_seconds * 1_000),
+        "consecutive5XxErrors": breaker.failures,
+        "baseEjectionTime": units.format_compound(breaker.open_seconds * 1_000),
         "maxEjectionPercent": 100,
     }
     # Below its panic threshold, Envoy would use the removed instances anyway.

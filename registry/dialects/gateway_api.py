@@ -5,10 +5,19 @@ from typing import Any
 import yaml
 
 from ..record.findings import Severity
-from .base import Address, Contract, Dialect, Rendering, Settings, besides, rendered, speaking
-from .shared import Reached, apart
-from .units import compound
-from .waits import curve
+from .base import (
+    Address,
+    Contract,
+    Dialect,
+    Rendering,
+    Settings,
+    build_rendering,
+    list_non_contract_losses,
+    split_supported,
+)
+from .shared import Target, split_by_address
+from .units import format_compound
+from .waits import fit_curve
 
 LIBRARY = "Gateway API"
 MIN_STATUS = 400
@@ -16,66 +25,66 @@ MIN_STATUS = 400
 
 def write(settings: Settings) -> Rendering:
     """Write the settings as HTTPRoutes, with the policies for verifying the providers' certificates."""
-    found, left = speaking(settings, LIBRARY, lambda each: each.speaks_http)
-    reached, hidden = apart(found, by_port=False)
-    objects = [_route(contract, there) for contract, there in reached] + _trust(reached)
-    losses = [loss for each, _ in reached for loss in each.finish(LIBRARY)]
+    contracts, skipped = split_supported(settings, LIBRARY, lambda contract: contract.speaks_http)
+    targets, shadowed = split_by_address(contracts, by_port=False)
+    objects = [_build_route(contract, address) for contract, address in targets] + _build_tls_policies(targets)
+    losses = [loss for contract, _ in targets for loss in contract.finish(LIBRARY)]
     text = yaml.safe_dump_all(objects, sort_keys=False, width=120) if objects else "# No contract over HTTP.\n"
-    return rendered(text, losses, hidden, left, besides(settings))
+    return build_rendering(text, losses, shadowed, skipped, list_non_contract_losses(settings))
 
 
-def _route(contract: Contract, found: Address) -> dict[str, Any]:
-    rule: dict[str, Any] = {"matches": [{"path": {"type": "PathPrefix", "value": found.path or "/"}}]}
-    rule["backendRefs"] = [{"name": _service(contract), "port": found.port}]
-    if stated := {name: compound(ms) for name, ms in _timeouts(contract).items() if ms}:
-        rule["timeouts"] = stated
-    if retry := _retry(contract):
+def _build_route(contract: Contract, address: Address) -> dict[str, Any]:
+    rule: dict[str, Any] = {"matches": [{"path": {"type": "PathPrefix", "value": address.path or "/"}}]}
+    rule["backendRefs"] = [{"name": _get_service_name(contract), "port": address.port}]
+    if timeouts := {name: format_compound(ms) for name, ms in _pick_timeouts(contract).items() if ms}:
+        rule["timeouts"] = timeouts
+    if retry := _build_retry(contract):
         rule["retry"] = retry
     for name in ("connect_ms", "read_ms"):
         contract.lose(f"timeouts.{name}", "Depends on the gateway's own policy.")
     contract.lose_part("circuit_breaker", "Has no circuit breaker; some gateways have their own policy.")
     contract.lose_part("rate_limit", "Has no rate limit; some gateways have their own policy.")
-    return _object(
-        "HTTPRoute", contract.name, ({"hostnames": [found.host]} if found.is_name else {}) | {"rules": [rule]}
+    return _build_object(
+        "HTTPRoute", contract.name, ({"hostnames": [address.host]} if address.is_name else {}) | {"rules": [rule]}
     )
 
 
-def _object(kind: str, name: str, spec: dict[str, Any]) -> dict[str, Any]:
+def _build_object(kind: str, name: str, spec: dict[str, Any]) -> dict[str, Any]:
     return {"apiVersion": "gateway.networking.k8s.io/v1", "kind": kind, "metadata": {"name": name}, "spec": spec}
 
 
-def _service(contract: Contract) -> str:
+def _get_service_name(contract: Contract) -> str:
     """Return the Kubernetes Service for the provider."""
-    return contract.look("provider") or contract.name
+    return contract.peek("provider") or contract.name
 
 
-def _trust(reached: list[Reached]) -> list[dict[str, Any]]:
+def _build_tls_policies(targets: list[Target]) -> list[dict[str, Any]]:
     """Return one TLS policy per Service. Without it, a gateway uses plain HTTP, even for port 443."""
     policies: dict[str, dict[str, Any]] = {}
-    for contract, found in sorted(reached, key=lambda each: each[0].name):
-        service = _service(contract)
-        if not found.is_tls:
-            if any(there.is_tls and _service(other) == service for other, there in reached):
+    for contract, address in sorted(targets, key=lambda pair: pair[0].name):
+        service = _get_service_name(contract)
+        if not address.is_tls:
+            if any(other_address.is_tls and _get_service_name(other) == service for other, other_address in targets):
                 contract.lose("endpoint", f"The gateway uses TLS for all of {service}.")
             continue
-        if not found.is_name:
+        if not address.is_name:
             contract.lose("endpoint", "Needs a host name to verify a certificate: the gateway uses plain HTTP.")
             continue
-        validation = {"wellKnownCACertificates": "System", "hostname": found.host}
+        validation = {"wellKnownCACertificates": "System", "hostname": address.host}
         target = {"group": "", "kind": "Service", "name": service}
-        known = policies.setdefault(
-            service, _object("BackendTLSPolicy", service, {"targetRefs": [target], "validation": validation})
+        policy = policies.setdefault(
+            service, _build_object("BackendTLSPolicy", service, {"targetRefs": [target], "validation": validation})
         )
-        name = known["spec"]["validation"]["hostname"]
-        if name != found.host:
+        name = policy["spec"]["validation"]["hostname"]
+        if name != address.host:
             contract.lose("endpoint", f"{service} is verified by one name, which is {name}.")
     return list(policies.values())
 
 
-def _timeouts(contract: Contract) -> dict[str, int | None]:
+def _pick_timeouts(contract: Contract) -> dict[str, int | None]:
     """Return the time limits of the whole call and of one attempt, which must not be longer."""
     is_retried = contract.is_retried()
-    attempt, total = contract.take("retry.attempt_timeout_ms"), contract.ends_ms(is_retried=is_retried)
+    attempt, total = contract.take("retry.attempt_timeout_ms"), contract.take_deadline_ms(is_retried=is_retried)
     if not is_retried:
         return {"request": total}
     if attempt and total and attempt > total:
@@ -85,7 +94,7 @@ def _timeouts(contract: Contract) -> dict[str, int | None]:
     return {"request": total, "backendRequest": attempt}
 
 
-def _retry(contract: Contract) -> dict[str, Any]:
+def _build_retry(contract: Contract) -> dict[str, Any]:
     statuses = contract.take("retry.retry_on_statuses") or []
     if contract.take("retry.retry_on_network_errors") is False:
         contract.lose("retry.retry_on_network_errors", "The gateway decides whether to retry failed connections.")
@@ -93,20 +102,20 @@ def _retry(contract: Contract) -> dict[str, Any]:
         contract.told |= {"retry.jitter", "retry.delays_ms"}
         contract.default("retry.max_retries", "The gateway decides what to retry.", Severity.HINT)
         return {}
-    if not contract.look("idempotent"):
+    if not contract.peek("idempotent"):
         contract.assume("idempotent", "The gateway decides whether to retry POST.", "Not marked as idempotent")
-    said: dict[str, Any] = {"attempts": contract.retries}
-    codes = [each for each in dict.fromkeys(statuses) if each >= MIN_STATUS]
+    config: dict[str, Any] = {"attempts": contract.retries}
+    codes = [status for status in dict.fromkeys(statuses) if status >= MIN_STATUS]
     if codes:
-        said["codes"] = codes
+        config["codes"] = codes
     if len(codes) < len(set(statuses)):
         contract.lose("retry.retry_on_statuses", f"{LIBRARY} refuses statuses below {MIN_STATUS}.", Severity.ERROR)
     contract.default("retry.delays_ms", "The gateway decides.", Severity.HINT)
-    if found := curve(contract, factor=2.0):
-        said["backoff"] = compound(found.first)
+    if backoff := fit_curve(contract, factor=2.0):
+        config["backoff"] = format_compound(backoff.first)
         contract.lose("retry.delays_ms", "Sets the minimum delay; the gateway decides how it increases.", Severity.HINT)
-    contract.differ("retry.jitter", "The gateway decides.", Severity.HINT)
-    return said
+    contract.note_difference("retry.jitter", "The gateway decides.", Severity.HINT)
+    return config
 
 
 GATEWAY_API = Dialect(

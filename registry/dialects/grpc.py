@@ -4,28 +4,28 @@ import json
 from typing import Any
 
 from ..record.findings import Severity
-from .base import Contract, Dialect, Rendering, Settings, besides, rendered, speaking
-from .codes import codes, tell
-from .units import seconds
-from .waits import curve, jitter
+from .base import Contract, Dialect, Rendering, Settings, build_rendering, list_non_contract_losses, split_supported
+from .codes import list_codes, record_codes
+from .units import format_seconds
+from .waits import fit_curve, take_jitter
 
 MAX_ATTEMPTS = 5
 
 
 def write(settings: Settings) -> Rendering:
     """Write one service config, or for several contracts one for each by name, because a channel accepts only one."""
-    found, left = speaking(settings, "gRPC", lambda each: each.protocol == "grpc")
-    configs = {each.name: _config(each) for each in found}
-    said: Any = next(iter(configs.values())) if len(configs) == 1 else configs
-    losses = [loss for each in found for loss in each.finish("gRPC")]
-    return rendered(json.dumps(said, indent=2) + "\n", losses, left, besides(settings))
+    contracts, skipped = split_supported(settings, "gRPC", lambda contract: contract.protocol == "grpc")
+    configs = {contract.name: _build_config(contract) for contract in contracts}
+    document: Any = next(iter(configs.values())) if len(configs) == 1 else configs
+    losses = [loss for contract in contracts for loss in contract.finish("gRPC")]
+    return build_rendering(json.dumps(document, indent=2) + "\n", losses, skipped, list_non_contract_losses(settings))
 
 
-def _config(contract: Contract) -> dict[str, Any]:
+def _build_config(contract: Contract) -> dict[str, Any]:
     method: dict[str, Any] = {"name": [{}]}
-    policy = _retry(contract)
-    if ends := contract.ends_ms(is_retried=bool(policy)):
-        method["timeout"] = seconds(ends)
+    policy = _build_retry(contract)
+    if deadline_ms := contract.take_deadline_ms(is_retried=bool(policy)):
+        method["timeout"] = format_seconds(deadline_ms)
     if policy:
         contract.lose("retry.attempt_timeout_ms", "No timeout per attempt.")
         method["retryPolicy"] = policy
@@ -36,34 +36,34 @@ def _config(contract: Contract) -> dict[str, Any]:
     return {"methodConfig": [method]}
 
 
-def _retry(contract: Contract) -> dict[str, Any]:
+def _build_retry(contract: Contract) -> dict[str, Any]:
     retries = contract.retries
     contract.take("retry.retry_on_statuses")
     on_errors = contract.take("retry.retry_on_network_errors")
-    said = sorted({*codes(contract), *(["UNAVAILABLE"] if on_errors else [])})
+    retry_codes = sorted({*list_codes(contract), *(["UNAVAILABLE"] if on_errors else [])})
     if not retries:
         contract.told |= {"retry.jitter"}
         return {}
-    tell(contract, said)
-    if on_errors is False and "UNAVAILABLE" in said:
+    record_codes(contract, retry_codes)
+    if on_errors is False and "UNAVAILABLE" in retry_codes:
         contract.lose("retry.retry_on_network_errors", "Retries them: they are UNAVAILABLE too.")
-    if not contract.look("idempotent"):
+    if not contract.peek("idempotent"):
         contract.assume("idempotent", "Retries every method.", "Not marked as idempotent")
-    if not said:
+    if not retry_codes:
         contract.lose("retry.max_retries", "Nothing is retried without a status code.")
         contract.told |= {"retry.jitter"}
         return {}
     if retries + 1 > MAX_ATTEMPTS:
         contract.lose("retry.max_retries", f"Makes {MAX_ATTEMPTS} attempts at most, including the first.")
-    found = curve(contract)
+    backoff = fit_curve(contract)
     contract.default("retry.delays_ms", "Waits 1 s.", Severity.HINT)
-    jitter(contract, "gRPC", "uses 80 to 120 % of the delay", exact=())
+    take_jitter(contract, "gRPC", "uses 80 to 120 % of the delay", exact=())
     return {
         "maxAttempts": min(retries + 1, MAX_ATTEMPTS),
-        "initialBackoff": seconds(found.first if found else 1_000),
-        "maxBackoff": seconds(found.cap if found else 1_000),
-        "backoffMultiplier": round(found.factor, 6) if found else 1.0,
-        "retryableStatusCodes": said,
+        "initialBackoff": format_seconds(backoff.first if backoff else 1_000),
+        "maxBackoff": format_seconds(backoff.cap if backoff else 1_000),
+        "backoffMultiplier": round(backoff.factor, 6) if backoff else 1.0,
+        "retryableStatusCodes": retry_codes,
     }
 
 

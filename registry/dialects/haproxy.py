@@ -3,27 +3,29 @@
 from ..record.findings import Severity
 from . import units
 from .base import (
+    CA_BUNDLE,
     ONLY_SAFE,
     SAFE_METHODS,
-    TRUSTED,
     Address,
     Contract,
     Dialect,
 )
-from .nginx import need_name, silence
+from .nginx import get_idle_timeout, require_host_name
 from .parts import take_limit
-from .shared import Reached, proxy
+from .shared import Target, make_proxy_writer
 
 STATUSES = (401, 403, 404, 408, 425, 500, 501, 502, 503, 504)
 """The statuses that retry-on supports in all versions since 2.6."""
 PERIODS = {"burst_per_second": "1s", "requests_per_minute": "1m", "daily_quota": "1d"}
 
 
-def _text(reached: list[Reached]) -> str:
-    routes = [f"use_backend {each.name} if {{ req.hdr(host),field(1,:) -i {each.name} }}" for each, _ in reached]
+def _render(targets: list[Target]) -> str:
+    routes = [
+        f"use_backend {contract.name} if {{ req.hdr(host),field(1,:) -i {contract.name} }}" for contract, _ in targets
+    ]
     # Names of contracts have no underscores, so they differ from the names of other sections.
     sections = {"frontend all_contracts": ["mode http", "bind 127.0.0.1:8080", "timeout client 60s", *routes]}
-    for contract, there in reached:
+    for contract, address in targets:
         refusals = ["http-request return status 503"] if contract.take_forced() == "open" else []
         contract.lose_part("circuit_breaker", "Has no breaker. Health checks can remove a server.")
         for counter, (name, period) in enumerate(PERIODS.items()):
@@ -35,17 +37,23 @@ def _text(reached: list[Reached]) -> str:
                     f"http-request deny deny_status 429 if {{ sc_gpc0_rate({counter}) ge {limit} }}",
                     f"http-request sc-inc-gpc0({counter})",
                 ]
-        lines = ["mode http", *refusals, *_retries(contract), *_timeouts(contract), *_server(contract, there)]
+        lines = [
+            "mode http",
+            *refusals,
+            *_render_retries(contract),
+            *_render_timeouts(contract),
+            *_render_server(contract, address),
+        ]
         sections[f"backend {contract.name}"] = lines
     return "\n".join("\n    ".join([title, *lines]) + "\n" for title, lines in sections.items())
 
 
-def _retries(contract: Contract) -> list[str]:
+def _render_retries(contract: Contract) -> list[str]:
     if not (retries := contract.take_retries()):
         return ["retries 0"]
     reasons = ["conn-failure", "empty-response", "response-timeout"] if contract.on_network_errors else []
     reasons += map(str, contract.take_statuses(STATUSES))
-    contract.differ("retry.delays_ms", "Retries immediately, and a failed connection after up to 1 s.")
+    contract.note_difference("retry.delays_ms", "Retries immediately, and a failed connection after up to 1 s.")
     contract.lose("retry.jitter", "Has no jitter.", Severity.HINT)
     contract.lose("retry.max_retries", "Doesn't resend requests above tune.bufsize, 16 kB by default.", Severity.HINT)
     lines = [f"retries {retries}", f"retry-on {' '.join(reasons) or 'none'}", "option http-buffer-request"]
@@ -54,24 +62,24 @@ def _retries(contract: Contract) -> list[str]:
     return lines
 
 
-def _timeouts(contract: Contract) -> list[str]:
-    connect, pause = contract.take("timeouts.connect_ms") or 10_000, silence(contract) or 60_000
+def _render_timeouts(contract: Contract) -> list[str]:
+    connect, pause = contract.take("timeouts.connect_ms") or 10_000, get_idle_timeout(contract) or 60_000
     contract.default("timeouts.connect_ms", "Waits 10 s for a connection.", Severity.HINT)
-    contract.differ("timeouts.read_ms", f"Ends an attempt after {pause:,} ms without data.", Severity.HINT)
+    contract.note_difference("timeouts.read_ms", f"Ends an attempt after {pause:,} ms without data.", Severity.HINT)
     contract.lose("retry.attempt_timeout_ms", "An attempt can continue as long as data arrives.")
     contract.lose("timeouts.total_ms", "Only connecting and pauses have a timeout.")
-    return [f"timeout connect {units.plain(connect)}", f"timeout server {units.plain(pause)}"]
+    return [f"timeout connect {units.format_simple(connect)}", f"timeout server {units.format_simple(pause)}"]
 
 
-def _server(contract: Contract, there: Address) -> list[str]:
-    server = f"server provider {there.in_url}:{there.port}"
-    if there.is_name:
+def _render_server(contract: Contract, address: Address) -> list[str]:
+    server = f"server provider {address.in_url}:{address.port}"
+    if address.is_name:
         contract.lose("endpoint", "Resolves the name at start and reload.", Severity.HINT)
-    if there.is_tls:
-        need_name(contract, there, "HAProxy")
-        server += f" ssl verify required ca-file {TRUSTED} verifyhost {there.host} sni str({there.host})"
-    prefix = [f"http-request set-path {there.safe_path.replace('%', '%%')}%[path]"] if there.path else []
-    return [f"http-request set-header Host {there.authority}", *prefix, server]
+    if address.is_tls:
+        require_host_name(contract, address, "HAProxy")
+        server += f" ssl verify required ca-file {CA_BUNDLE} verifyhost {address.host} sni str({address.host})"
+    prefix = [f"http-request set-path {address.safe_path.replace('%', '%%')}%[path]"] if address.path else []
+    return [f"http-request set-header Host {address.authority}", *prefix, server]
 
 
 HAPROXY = Dialect(
@@ -81,5 +89,5 @@ HAPROXY = Dialect(
     "text/plain",
     "live",
     "Add it with -f and reload. Services call 127.0.0.1:8080 with the contract's name as host.",
-    proxy("HAProxy", _text),
+    make_proxy_writer("HAProxy", _render),
 )

@@ -9,20 +9,24 @@ from .base import (
     Dialect,
     Rendering,
     Settings,
-    besides,
-    contracts,
-    rendered,
+    build_rendering,
+    list_contracts,
+    list_non_contract_losses,
 )
-from .waits import curve, jitter
+from .waits import fit_curve, take_jitter
 
 
 def write(settings: Settings) -> Rendering:
-    found = contracts(settings)
-    text = json.dumps({each.name: _options(each) for each in found}, indent=2) + "\n"
-    return rendered(text, [loss for each in found for loss in each.finish("p-retry")], besides(settings))
+    all_contracts = list_contracts(settings)
+    text = json.dumps({contract.name: _build_options(contract) for contract in all_contracts}, indent=2) + "\n"
+    return build_rendering(
+        text,
+        [loss for contract in all_contracts for loss in contract.finish("p-retry")],
+        list_non_contract_losses(settings),
+    )
 
 
-def _options(contract: Contract) -> dict[str, Any]:
+def _build_options(contract: Contract) -> dict[str, Any]:
     contract.lose_breaker_and_limits()
     for path in ("retry.attempt_timeout_ms", "timeouts.connect_ms", "timeouts.read_ms"):
         contract.lose(path, "Set it on your HTTP client.", Severity.HINT)
@@ -33,14 +37,16 @@ def _options(contract: Contract) -> dict[str, Any]:
     contract.is_idempotent(otherwise="Retries every call that you pass to it.")
     contract.lose("retry.retry_on_statuses", "Your function throws an error for these statuses.", Severity.HINT)
     if not contract.on_network_errors:
-        contract.differ("retry.retry_on_network_errors", "Retries network errors. Exclude them with shouldRetry.")
+        contract.note_difference(
+            "retry.retry_on_network_errors", "Retries network errors. Exclude them with shouldRetry."
+        )
     contract.default("retry.delays_ms", "Waits 1 s, and twice as long each time.")
-    if found := curve(contract):
-        is_random = jitter(contract, "p-retry", "waits at least half of each delay", exact=("none",)) != "none"
+    if backoff := fit_curve(contract):
+        is_random = take_jitter(contract, "p-retry", "waits at least half of each delay", exact=("none",)) != "none"
         # With randomize, each wait is multiplied by a number between 1 and 2.
-        first = found.first / 2 if is_random else found.first
-        options |= {"minTimeout": first, "factor": found.factor, "maxTimeout": found.cap, "randomize": is_random}
-    if total := contract.look("timeouts.total_ms"):
+        first = backoff.first / 2 if is_random else backoff.first
+        options |= {"minTimeout": first, "factor": backoff.factor, "maxTimeout": backoff.cap, "randomize": is_random}
+    if total := contract.peek("timeouts.total_ms"):
         options["maxRetryTime"] = total
     return options
 

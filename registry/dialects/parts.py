@@ -27,18 +27,22 @@ class Breaker(NamedTuple):
         return -(-self.failure_percent * self.minimum_calls // 100)
 
 
-def breaker_of(contract: Contract) -> Breaker | None:
+def take_breaker(contract: Contract) -> Breaker | None:
     """Return the circuit breaker, unless it has no threshold or is forced closed."""
-    if contract.look("circuit_breaker.forced") == "closed":
+    if contract.peek("circuit_breaker.forced") == "closed":
         contract.take_forced()
         return None
-    if not contract.look("circuit_breaker.failure_percent"):
+    if not contract.peek("circuit_breaker.failure_percent"):
         return None
-    found = Breaker(**{name: value for name in Breaker._fields if (value := contract.take(f"circuit_breaker.{name}"))})
-    contract.default("circuit_breaker.minimum_calls", f"Assumes {found.minimum_calls} calls.")
-    contract.default("circuit_breaker.window_seconds", f"Counts the calls of {found.window_seconds} s.", Severity.HINT)
-    contract.default("circuit_breaker.open_seconds", f"Stays open for {found.open_seconds} s.", Severity.HINT)
-    return found
+    breaker = Breaker(
+        **{name: value for name in Breaker._fields if (value := contract.take(f"circuit_breaker.{name}"))}
+    )
+    contract.default("circuit_breaker.minimum_calls", f"Assumes {breaker.minimum_calls} calls.")
+    contract.default(
+        "circuit_breaker.window_seconds", f"Counts the calls of {breaker.window_seconds} s.", Severity.HINT
+    )
+    contract.default("circuit_breaker.open_seconds", f"Stays open for {breaker.open_seconds} s.", Severity.HINT)
+    return breaker
 
 
 def take_limit(contract: Contract, name: str, counting: str) -> int | None:
@@ -57,7 +61,7 @@ def lose_daily_quota(contract: Contract) -> None:
     contract.take("rate_limit.daily_action")
 
 
-def token_bucket(contract: Contract, counting: str) -> tuple[int, int] | None:
+def take_token_bucket(contract: Contract, counting: str) -> tuple[int, int] | None:
     """Return the calls per minute and the size of a bucket that combines the limits per minute and per second."""
     lose_daily_quota(contract)
     minute, second = (take_limit(contract, name, counting) for name in ("requests_per_minute", "burst_per_second"))

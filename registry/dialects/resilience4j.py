@@ -6,111 +6,115 @@ import yaml
 
 from ..record.findings import Severity
 from . import units
-from .base import Contract, Dialect, Rendering, Settings, besides, contracts, rendered
-from .waits import curve, jitter
+from .base import Contract, Dialect, Rendering, Settings, build_rendering, list_contracts, list_non_contract_losses
+from .waits import fit_curve, take_jitter
 
-USUAL_MINIMUM = 100
+DEFAULT_MINIMUM_CALLS = 100
 
 
 def write(settings: Settings) -> Rendering:
     """Write the settings as YAML for Spring Boot."""
-    tree, found = configuration(settings)
-    losses = [loss for each in found for loss in each.finish("resilience4j")]
-    return rendered(yaml.safe_dump(tree, sort_keys=False, width=120), losses, besides(settings))
+    tree, contracts = build_configuration(settings)
+    losses = [loss for contract in contracts for loss in contract.finish("resilience4j")]
+    return build_rendering(yaml.safe_dump(tree, sort_keys=False, width=120), losses, list_non_contract_losses(settings))
 
 
-def configuration(settings: Settings) -> tuple[dict[str, Any], list[Contract]]:
+def build_configuration(settings: Settings) -> tuple[dict[str, Any], list[Contract]]:
     """Return the properties as a nested dictionary, and the contracts that were converted."""
     kinds: dict[str, dict[str, Any]] = {}
     clients: dict[str, Any] = {}
-    found = contracts(settings)
-    for contract in found:
-        for kind, instances in _instances(contract).items():
+    all_contracts = list_contracts(settings)
+    for contract in all_contracts:
+        for kind, instances in _build_instances(contract).items():
             kinds.setdefault(kind, {}).update(instances)
-        if timeouts := _client(contract):
-            clients[property_key(contract.name)] = timeouts
+        if timeouts := _build_client_timeouts(contract):
+            clients[format_property_key(contract.name)] = timeouts
     tree: dict[str, Any] = {}
     if kinds:
         tree["resilience4j"] = {kind: {"instances": instances} for kind, instances in kinds.items()}
     if clients:
         tree["spring"] = {"cloud": {"openfeign": {"client": {"config": clients}}}}
-    return tree, found
+    return tree, all_contracts
 
 
-def _instances(contract: Contract) -> dict[str, dict[str, Any]]:
-    name = property_key(contract.name)
-    kinds = {"retry": {name: _retry(contract)}, "circuitbreaker": {name: breaker_properties(contract)}}
-    kinds["ratelimiter"] = _limits(contract)
-    kinds["timelimiter"] = {name: _time(contract)}
-    return {kind: kept for kind, each in kinds.items() if (kept := {key: it for key, it in each.items() if it})}
+def _build_instances(contract: Contract) -> dict[str, dict[str, Any]]:
+    name = format_property_key(contract.name)
+    kinds = {"retry": {name: _build_retry(contract)}, "circuitbreaker": {name: build_breaker_properties(contract)}}
+    kinds["ratelimiter"] = _build_rate_limiters(contract)
+    kinds["timelimiter"] = {name: _build_time_limiter(contract)}
+    return {
+        kind: configured
+        for kind, instances in kinds.items()
+        if (configured := {key: config for key, config in instances.items() if config})
+    }
 
 
-def property_key(name: str) -> str:
+def format_property_key(name: str) -> str:
     """Put a name with dots in brackets. Otherwise, each dot would start a new level."""
     return f"[{name}]" if "." in name else name
 
 
-def _retry(contract: Contract) -> dict[str, Any]:
+def _build_retry(contract: Contract) -> dict[str, Any]:
     retries = contract.retries
-    contract.differ("retry.retry_on_statuses", "Set a resultPredicate or retryExceptionPredicate in code.")
+    contract.note_difference("retry.retry_on_statuses", "Set a resultPredicate or retryExceptionPredicate in code.")
     if contract.take("retry.retry_on_network_errors") is False:
         contract.lose("retry.retry_on_network_errors", "Every exception is retried, unless you list some to ignore.")
     contract.default("retry.max_retries", "Makes 3 attempts if a retry is configured.")
     if retries is None:
         return {}
-    said: dict[str, Any] = {"maxAttempts": retries + 1}
-    found = curve(contract)
-    if retries == 0 or found is None:
+    config: dict[str, Any] = {"maxAttempts": retries + 1}
+    backoff = fit_curve(contract)
+    if retries == 0 or backoff is None:
         contract.told |= {"retry.jitter"}
         if retries:
             contract.default("retry.delays_ms", "Waits 500 ms.", Severity.HINT)
-        return said
-    chance = jitter(contract, "resilience4j", "uses 0.5 to 99.5 % of the delay", exact=("none", "equal"))
+        return config
+    jitter_kind = take_jitter(contract, "resilience4j", "uses 0.5 to 99.5 % of the delay", exact=("none", "equal"))
     # Jitter is defined around the middle: full is half the wait ± 100 %, and equal is three quarters of the wait.
-    share = {"full": 0.5, "equal": 0.75}.get(chance, 1.0)
-    said["waitDuration"] = units.plain(max(1, round(found.first * share)))
-    if found.grows:
-        said["enableExponentialBackoff"] = True
-        said["exponentialBackoffMultiplier"] = round(found.factor, 6)
+    share = {"full": 0.5, "equal": 0.75}.get(jitter_kind, 1.0)
+    config["waitDuration"] = units.format_simple(max(1, round(backoff.first * share)))
+    if backoff.grows:
+        config["enableExponentialBackoff"] = True
+        config["exponentialBackoffMultiplier"] = round(backoff.factor, 6)
         # The library applies the jitter first, and the maximum after it.
-        said["exponentialMaxWaitDuration"] = units.plain(found.cap)
-        if chance != "none" and found.first * found.factor ** (retries - 1) > found.cap + 1:
-            contract.lose("retry.jitter", f"Many of the last waits are {found.cap:,} ms exactly.")
-    if chance != "none":
-        said["enableRandomizedWait"] = True
-        said["randomizedWaitFactor"] = 0.99 if chance == "full" else 0.333
-    return said
+        config["exponentialMaxWaitDuration"] = units.format_simple(backoff.cap)
+        if jitter_kind != "none" and backoff.first * backoff.factor ** (retries - 1) > backoff.cap + 1:
+            contract.lose("retry.jitter", f"Many of the last waits are {backoff.cap:,} ms exactly.")
+    if jitter_kind != "none":
+        config["enableRandomizedWait"] = True
+        config["randomizedWaitFactor"] = 0.99 if jitter_kind == "full" else 0.333
+    return config
 
 
-def breaker_properties(contract: Contract) -> dict[str, Any]:
-    said: dict[str, Any] = {
+def build_breaker_properties(contract: Contract) -> dict[str, Any]:
+    config: dict[str, Any] = {
         "failureRateThreshold": contract.take("circuit_breaker.failure_percent"),
         "slidingWindowSize": contract.take("circuit_breaker.window_seconds"),
         "minimumNumberOfCalls": contract.take("circuit_breaker.minimum_calls"),
         "permittedNumberOfCallsInHalfOpenState": contract.take("circuit_breaker.half_open_calls"),
     }
-    if said["slidingWindowSize"]:
-        said["slidingWindowType"] = "TIME_BASED"
-    if opened := contract.take("circuit_breaker.open_seconds"):
-        said["waitDurationInOpenState"] = f"{opened}s"
-    if said["failureRateThreshold"]:
-        _defaults(contract)
+    if config["slidingWindowSize"]:
+        config["slidingWindowType"] = "TIME_BASED"
+    if open_seconds := contract.take("circuit_breaker.open_seconds"):
+        config["waitDurationInOpenState"] = f"{open_seconds}s"
+    if config["failureRateThreshold"]:
+        _note_defaults(contract)
     if forced := contract.take("circuit_breaker.forced"):
-        said["initialState"] = {"open": "FORCED_OPEN"}.get(forced, "DISABLED")
+        config["initialState"] = {"open": "FORCED_OPEN"}.get(forced, "DISABLED")
         instead = "Only new circuit breakers start in that state, since resilience4j 2.4; 2.3 ignores it."
         contract.lose("circuit_breaker.forced", instead)
-    return {name: value for name, value in said.items() if value is not None}
+    return {name: value for name, value in config.items() if value is not None}
 
 
-def _defaults(contract: Contract) -> None:
+def _note_defaults(contract: Contract) -> None:
     """Record the defaults of the circuit breaker for settings that are not stated."""
-    contract.default("circuit_breaker.minimum_calls", f"Waits for {USUAL_MINIMUM} calls before it can open.")
+    contract.default("circuit_breaker.minimum_calls", f"Waits for {DEFAULT_MINIMUM_CALLS} calls before it can open.")
     contract.default("circuit_breaker.window_seconds", "Counts the last 100 calls, regardless of time.")
     contract.default("circuit_breaker.open_seconds", "Stays open for 60 s.", Severity.HINT)
     contract.default("circuit_breaker.half_open_calls", "Lets 10 trial calls through.", Severity.HINT)
 
 
-def _limits(contract: Contract) -> dict[str, Any]:
+def _build_rate_limiters(contract: Contract) -> dict[str, Any]:
     limits: dict[str, Any] = {}
     for path, name, period in (("requests_per_minute", "", "60s"), ("burst_per_second", "-burst", "1s")):
         limit = contract.take(f"rate_limit.{path}")
@@ -118,11 +122,11 @@ def _limits(contract: Contract) -> dict[str, Any]:
         waits = contract.take(action) == "wait"
         if limit is None:
             continue
-        patience = (contract.look("timeouts.total_ms") or 5_000) if waits else 0
-        limits[property_key(contract.name + name)] = {
+        wait_ms = (contract.peek("timeouts.total_ms") or 5_000) if waits else 0
+        limits[format_property_key(contract.name + name)] = {
             "limitForPeriod": limit,
             "limitRefreshPeriod": period,
-            "timeoutDuration": units.plain(patience),
+            "timeoutDuration": units.format_simple(wait_ms),
         }
         contract.lose(f"rate_limit.{path}", "Each process counts separately, in fixed periods.", Severity.HINT)
     if len(limits) > 1:
@@ -133,20 +137,20 @@ def _limits(contract: Contract) -> dict[str, Any]:
     return limits
 
 
-def _time(contract: Contract) -> dict[str, Any]:
+def _build_time_limiter(contract: Contract) -> dict[str, Any]:
     attempt = contract.take("retry.attempt_timeout_ms")
     if contract.retries == 0:
-        attempt = contract.ends_ms(is_retried=False)
+        attempt = contract.take_deadline_ms(is_retried=False)
         contract.lose("timeouts.total_ms", "Ends asynchronous calls only.", Severity.HINT)
     else:
         contract.lose("timeouts.total_ms", "No timeout for all attempts together.")
     contract.lose("retry.attempt_timeout_ms", "Ends asynchronous calls only.", Severity.HINT)
     if not attempt:
         contract.default("retry.attempt_timeout_ms", "Ends asynchronous calls after 1 s if a time limiter is set.")
-    return {"timeoutDuration": units.plain(attempt)} if attempt else {}
+    return {"timeoutDuration": units.format_simple(attempt)} if attempt else {}
 
 
-def _client(contract: Contract) -> dict[str, Any]:
+def _build_client_timeouts(contract: Contract) -> dict[str, Any]:
     """Return the connect and read timeouts. They belong to the HTTP client, which is Feign if that is used."""
     if not contract.speaks_http:
         return {}

@@ -5,49 +5,64 @@ from itertools import groupby
 from typing import TypeAlias
 
 from ..record.findings import Severity
-from .base import Address, Contract, Loss, Rendering, Settings, address, besides, rendered, speaking
+from .base import (
+    Address,
+    Contract,
+    Loss,
+    Rendering,
+    Settings,
+    build_rendering,
+    list_non_contract_losses,
+    parse_address,
+    split_supported,
+)
 
-Reached: TypeAlias = tuple[Contract, Address]
+Target: TypeAlias = tuple[Contract, Address]
 
 
-def apart(found: Iterable[Contract], *, by_port: bool) -> tuple[list[Reached], list[Loss]]:
+def split_by_address(contracts: Iterable[Contract], *, by_port: bool) -> tuple[list[Target], list[Loss]]:
     """Return the contracts that can be distinguished, by host and with the longest path first, and a loss for each
     other one.
     """
-    first: dict[tuple[object, ...], Reached] = {}
+    targets: dict[tuple[object, ...], Target] = {}
     losses: list[Loss] = []
-    for contract in found:
-        there = address(contract)
-        if there is None:
+    for contract in contracts:
+        provider = parse_address(contract)
+        if provider is None:
             losses += contract.losses
             continue
-        place = (there.host, there.port if by_port else None, there.path)
-        known, _ = first.setdefault(place, (contract, there))
-        if known is not contract:
-            instead = f"Uses the same address as {known.name}, whose policy applies to both."
-            losses.append(Loss(contract.pointer, there.url, instead, Severity.WARNING))
-    return sorted(first.values(), key=_from_the_longest), losses
+        key = (provider.host, provider.port if by_port else None, provider.path)
+        first_contract, _ = targets.setdefault(key, (contract, provider))
+        if first_contract is not contract:
+            instead = f"Uses the same address as {first_contract.name}, whose policy applies to both."
+            losses.append(Loss(contract.pointer, provider.url, instead, Severity.WARNING))
+    return sorted(targets.values(), key=_order_longest_path_first), losses
 
 
-def proxy(library: str, text_of: Callable[[list[Reached]], str]) -> Callable[[Settings], Rendering]:
+def make_proxy_writer(library: str, render: Callable[[list[Target]], str]) -> Callable[[Settings], Rendering]:
     """Return the `write` of a proxy that has a route for each HTTP contract with an endpoint."""
 
     def write(settings: Settings) -> Rendering:
-        found, left = speaking(settings, library, lambda each: each.speaks_http)
-        reached = [(each, there) for each in found if (there := address(each))]
-        left += [loss for each in found for loss in each.losses]
-        text = text_of(reached)
-        return rendered(text, [loss for each, _ in reached for loss in each.finish(library)], left, besides(settings))
+        contracts, skipped = split_supported(settings, library, lambda contract: contract.speaks_http)
+        targets = [(contract, provider) for contract in contracts if (provider := parse_address(contract))]
+        skipped += [loss for contract in contracts for loss in contract.losses]
+        text = render(targets)
+        return build_rendering(
+            text,
+            [loss for contract, _ in targets for loss in contract.finish(library)],
+            skipped,
+            list_non_contract_losses(settings),
+        )
 
     return write
 
 
-def hosts(reached: Iterable[Reached]) -> Iterator[tuple[str, list[Reached]]]:
+def group_by_host(targets: Iterable[Target]) -> Iterator[tuple[str, list[Target]]]:
     """Group the contracts by host."""
-    for host, group in groupby(reached, key=lambda each: each[1].host):
+    for host, group in groupby(targets, key=lambda target: target[1].host):
         yield host, list(group)
 
 
-def _from_the_longest(reached: Reached) -> tuple[str, int, str]:
-    contract, there = reached
-    return there.host, -len(there.path), contract.name
+def _order_longest_path_first(target: Target) -> tuple[str, int, str]:
+    contract, provider = target
+    return provider.host, -len(provider.path), contract.name

@@ -4,31 +4,33 @@ from collections.abc import Iterator
 from typing import Any
 
 from ..record.findings import Severity
-from .base import Contract, Dialect, Rendering, Settings, besides, contracts, rendered
-from .waits import Curve, curve
+from .base import Contract, Dialect, Rendering, Settings, build_rendering, list_contracts, list_non_contract_losses
+from .waits import Curve, fit_curve
 
 
 def write(settings: Settings) -> Rendering:
     """Write the settings as properties."""
-    found = contracts(settings)
+    all_contracts = list_contracts(settings)
     lines = [
-        f'smallrye.faulttolerance."{each.name}".{name}={_text(value)}' for each in found for name, value in _said(each)
+        f'smallrye.faulttolerance."{contract.name}".{name}={_format_value(value)}'
+        for contract in all_contracts
+        for name, value in _list_properties(contract)
     ]
-    losses = [loss for each in found for loss in each.finish("SmallRye")]
-    return rendered("\n".join(lines) + "\n", losses, besides(settings))
+    losses = [loss for contract in all_contracts for loss in contract.finish("SmallRye")]
+    return build_rendering("\n".join(lines) + "\n", losses, list_non_contract_losses(settings))
 
 
-def _text(value: Any) -> str:
+def _format_value(value: Any) -> str:
     return str(value).lower() if isinstance(value, bool) else str(value)
 
 
-def _said(contract: Contract) -> Iterator[tuple[str, Any]]:
-    yield from _retry(contract)
-    yield from _breaker(contract)
-    yield from _limit(contract)
+def _list_properties(contract: Contract) -> Iterator[tuple[str, Any]]:
+    yield from _list_retry_properties(contract)
+    yield from _list_breaker_properties(contract)
+    yield from _list_limit_properties(contract)
     attempt = contract.take("retry.attempt_timeout_ms")
     if contract.retries == 0:
-        attempt = contract.ends_ms(is_retried=False)
+        attempt = contract.take_deadline_ms(is_retried=False)
     if attempt:
         yield "timeout.value", attempt
         yield "timeout.unit", "millis"
@@ -38,9 +40,9 @@ def _said(contract: Contract) -> Iterator[tuple[str, Any]]:
         contract.lose(f"timeouts.{name}", "Set it on the REST client: quarkus.rest-client.<name>.", Severity.HINT)
 
 
-def _retry(contract: Contract) -> Iterator[tuple[str, Any]]:
+def _list_retry_properties(contract: Contract) -> Iterator[tuple[str, Any]]:
     retries = contract.retries
-    contract.differ("retry.retry_on_statuses", "Set retryOn or @RetryWhen in code.")
+    contract.note_difference("retry.retry_on_statuses", "Set retryOn or @RetryWhen in code.")
     if contract.take("retry.retry_on_network_errors") is False:
         contract.lose("retry.retry_on_network_errors", "Every exception is retried, unless abortOn names it.")
     contract.default("retry.max_retries", "Makes 3 retries if the guard has a retry.")
@@ -50,17 +52,17 @@ def _retry(contract: Contract) -> Iterator[tuple[str, Any]]:
     if retries == 0:
         contract.told |= {"retry.jitter", "retry.delays_ms"}
         return
-    total = contract.look("timeouts.total_ms")
+    total = contract.peek("timeouts.total_ms")
     contract.lose("timeouts.total_ms", "Starts no attempt after it; the last one may end later.", Severity.HINT)
     # 0 means no limit. If the property is missing, the limit is three minutes.
     yield "retry.max-duration", total or 0
     yield "retry.max-duration-unit", "millis"
-    yield from _waits(contract, total)
+    yield from _list_wait_properties(contract, total)
 
 
-def _waits(contract: Contract, total: int | None) -> Iterator[tuple[str, Any]]:
+def _list_wait_properties(contract: Contract, total: int | None) -> Iterator[tuple[str, Any]]:
     """Yield the waits for exponential backoff. A guard refuses waits that are not shorter than the whole call."""
-    delay, spread, factor, longest = _curve(contract)
+    delay, spread, factor, longest = _fit_backoff(contract)
     if total and longest >= total:
         longest = total - 1
         delay = max(0, min(delay, longest - 1))
@@ -77,27 +79,27 @@ def _waits(contract: Contract, total: int | None) -> Iterator[tuple[str, Any]]:
     yield "exponential-backoff.max-delay-unit", "millis"
 
 
-def _curve(contract: Contract) -> tuple[int, int, int, int]:
+def _fit_backoff(contract: Contract) -> tuple[int, int, int, int]:
     """Return the first wait, its jitter, the growth factor and the maximum wait. Times are in milliseconds."""
-    found, chance = curve(contract, whole=True), contract.take("retry.jitter")
-    if found is None:
+    backoff, jitter_kind = fit_curve(contract, integer_factor=True), contract.take("retry.jitter")
+    if backoff is None:
         contract.default("retry.delays_ms", "Waits up to 200 ms.", Severity.HINT)
         return 0, 200, 1, 200
     # Jitter is defined around the middle of the random range.
-    spread = {"full": found.first // 2, "equal": found.first // 4}.get(chance, 0)
-    delay, factor = found.first - spread, int(found.factor) if found.grows else 1
-    if spread and found.grows:
+    spread = {"full": backoff.first // 2, "equal": backoff.first // 4}.get(jitter_kind, 0)
+    delay, factor = backoff.first - spread, int(backoff.factor) if backoff.grows else 1
+    if spread and backoff.grows:
         contract.lose("retry.jitter", "Uses the jitter of the first delay for each.", Severity.HINT)
         if not contract.is_lost("retry.delays_ms"):
-            made = Curve(delay, factor, found.cap).waits(len(contract.waits))
-            most = ", ".join(f"{min(each + spread, found.cap):,}" for each in made)
-            contract.lose("retry.delays_ms", f"Waits up to {most} ms.", Severity.HINT)
-    return delay, spread, factor, max(found.cap, delay + 1)
+            actual_waits = Curve(delay, factor, backoff.cap).waits(len(contract.waits))
+            longest_waits = ", ".join(f"{min(wait + spread, backoff.cap):,}" for wait in actual_waits)
+            contract.lose("retry.delays_ms", f"Waits up to {longest_waits} ms.", Severity.HINT)
+    return delay, spread, factor, max(backoff.cap, delay + 1)
 
 
-def _breaker(contract: Contract) -> Iterator[tuple[str, Any]]:
+def _list_breaker_properties(contract: Contract) -> Iterator[tuple[str, Any]]:
     percent, minimum = contract.take("circuit_breaker.failure_percent"), contract.take("circuit_breaker.minimum_calls")
-    forced = contract.look("circuit_breaker.forced")
+    forced = contract.peek("circuit_breaker.forced")
     if forced == "closed":
         contract.take("circuit_breaker.forced")
         yield "circuit-breaker.enabled", False
@@ -113,15 +115,15 @@ def _breaker(contract: Contract) -> Iterator[tuple[str, Any]]:
     if percent:
         contract.default("circuit_breaker.open_seconds", "Stays open for 5 s.", Severity.HINT)
     contract.lose("circuit_breaker.window_seconds", "Its window counts calls, not seconds.")
-    if opened := contract.take("circuit_breaker.open_seconds"):
-        yield "circuit-breaker.delay", opened
+    if open_seconds := contract.take("circuit_breaker.open_seconds"):
+        yield "circuit-breaker.delay", open_seconds
         yield "circuit-breaker.delay-unit", "seconds"
-    if half := contract.take("circuit_breaker.half_open_calls"):
-        yield "circuit-breaker.success-threshold", half
+    if half_open_calls := contract.take("circuit_breaker.half_open_calls"):
+        yield "circuit-breaker.success-threshold", half_open_calls
 
 
-def _limit(contract: Contract) -> Iterator[tuple[str, Any]]:
-    limit, burst = contract.take("rate_limit.requests_per_minute"), contract.look("rate_limit.burst_per_second")
+def _list_limit_properties(contract: Contract) -> Iterator[tuple[str, Any]]:
+    limit, burst = contract.take("rate_limit.requests_per_minute"), contract.peek("rate_limit.burst_per_second")
     if limit:
         yield "rate-limit.value", limit
         yield "rate-limit.window", 60

@@ -4,85 +4,85 @@ import json
 from typing import Any
 
 from ..record.findings import Severity
-from .base import Contract, Dialect, Rendering, Settings, besides, rendered, speaking
+from .base import Contract, Dialect, Rendering, Settings, build_rendering, list_non_contract_losses, split_supported
 from .waits import Curve
 
-RETRIED_AS_ASKED = frozenset({413, 429, 503})
+RETRY_AFTER_STATUSES = frozenset({413, 429, 503})
 """Statuses that urllib3 always retries if the response has a Retry-After header."""
-MOST_COMMON = frozenset({429, 503})
+COMMON_STATUSES = frozenset({429, 503})
 
 
 def write(settings: Settings) -> Rendering:
     """Write the settings as JSON, for `Retry(**said["retry"])` and `Timeout(**said["timeout"])`."""
-    found, left = speaking(settings, "urllib3", lambda each: each.speaks_http)
-    said = {each.name: _arguments(each) for each in found}
-    losses = [loss for each in found for loss in each.finish("urllib3")]
-    return rendered(json.dumps(said, indent=2) + "\n", losses, left, besides(settings))
+    contracts, skipped = split_supported(settings, "urllib3", lambda contract: contract.speaks_http)
+    document = {contract.name: _build_arguments(contract) for contract in contracts}
+    losses = [loss for contract in contracts for loss in contract.finish("urllib3")]
+    return build_rendering(json.dumps(document, indent=2) + "\n", losses, skipped, list_non_contract_losses(settings))
 
 
-def _arguments(contract: Contract) -> dict[str, Any]:
-    said = {"retry": _retry(contract), "timeout": _timeout(contract)}
+def _build_arguments(contract: Contract) -> dict[str, Any]:
+    sections = {"retry": _build_retry(contract), "timeout": _build_timeout(contract)}
     contract.lose_breaker_and_limits()
-    return {name: arguments for name, arguments in said.items() if arguments}
+    return {name: arguments for name, arguments in sections.items() if arguments}
 
 
-def _retry(contract: Contract) -> dict[str, Any]:
+def _build_retry(contract: Contract) -> dict[str, Any]:
     retries = contract.retries
     statuses, on_errors = contract.take("retry.retry_on_statuses") or [], contract.take("retry.retry_on_network_errors")
     contract.default("retry.max_retries", "urllib3 retries failed connections 3 times, requests doesn't.")
     if retries is None:
         return {}
-    said: dict[str, Any] = {"total": retries, "redirect": False}
+    arguments: dict[str, Any] = {"total": retries, "redirect": False}
     if retries == 0:
         contract.told |= {"retry.delays_ms", "retry.jitter"}
-        return said | {"status_forcelist": []}
+        return arguments | {"status_forcelist": []}
     if not on_errors:
-        said |= {"connect": 0, "read": 0, "other": 0}
-    said["status_forcelist"] = statuses
-    said["respect_retry_after_header"] = _heeds_retry_after(contract, statuses)
+        arguments |= {"connect": 0, "read": 0, "other": 0}
+    arguments["status_forcelist"] = statuses
+    arguments["respect_retry_after_header"] = _heeds_retry_after(contract, statuses)
     # null allows all methods. Without this argument, POST is never retried.
-    if contract.look("idempotent"):
-        said["allowed_methods"] = None
+    if contract.peek("idempotent"):
+        arguments["allowed_methods"] = None
     else:
         contract.assume(
             "idempotent", "Retries GET, HEAD, PUT, DELETE, OPTIONS and TRACE only.", "Not marked as idempotent"
         )
-    said |= _waits(contract)
-    return said | {"raise_on_status": False}
+    arguments |= _build_backoff(contract)
+    return arguments | {"raise_on_status": False}
 
 
 def _heeds_retry_after(contract: Contract, statuses: list[int]) -> bool:
     """Whether to follow Retry-After headers, in which case urllib3 retries all statuses in RETRIED_AS_ASKED."""
-    named = RETRIED_AS_ASKED & set(statuses)
-    if not named >= MOST_COMMON:
-        if named:
+    listed_statuses = RETRY_AFTER_STATUSES & set(statuses)
+    if not listed_statuses >= COMMON_STATUSES:
+        if listed_statuses:
             contract.assume(
                 "retry.max_delay_ms",
                 "Ignores Retry-After, because urllib3 would otherwise retry more statuses.",
                 "Retry-After",
             )
         return False
-    if named < RETRIED_AS_ASKED:
+    if listed_statuses < RETRY_AFTER_STATUSES:
         contract.lose("retry.retry_on_statuses", "Also retries 413 if the response has Retry-After.", Severity.HINT)
     contract.assume("retry.max_delay_ms", "Waits up to 6 hours. Set retry_after_max in code.", "Retry-After")
     return True
 
 
-def _waits(contract: Contract) -> dict[str, Any]:
+def _build_backoff(contract: Contract) -> dict[str, Any]:
     """Return the backoff. The first retry is immediate, the second waits for twice the factor, and so on."""
-    waits, chance = contract.waits, contract.take("retry.jitter")
+    waits, jitter_kind = contract.waits, contract.take("retry.jitter")
     contract.take("retry.delays_ms")
     if not waits:
         contract.default("retry.delays_ms", "Retries immediately.")
         return {}
     cap = max(waits)
     second = waits[1] if len(waits) > 1 else waits[0]
-    share = {"full": 0.0, "equal": 0.5}.get(chance or "none", 1.0)
-    made = [0, *Curve(max(second, 1), 2.0, max(cap, 1)).waits(len(waits) - 1)]
+    share = {"full": 0.0, "equal": 0.5}.get(jitter_kind or "none", 1.0)
+    actual_waits = [0, *Curve(max(second, 1), 2.0, max(cap, 1)).waits(len(waits) - 1)]
     contract.lose(
-        "retry.delays_ms", f"Waits {', '.join(f'{each:,}' for each in made)} ms: the first retry is immediate."
+        "retry.delays_ms", f"Waits {', '.join(f'{wait:,}' for wait in actual_waits)} ms: the first retry is immediate."
     )
-    if chance not in (None, "none"):
+    if jitter_kind not in (None, "none"):
         contract.lose("retry.jitter", "Adds the same jitter to each delay.", Severity.HINT)
     return {
         "backoff_factor": round(second * share / 2_000, 6),
@@ -91,18 +91,20 @@ def _waits(contract: Contract) -> dict[str, Any]:
     }
 
 
-def _timeout(contract: Contract) -> dict[str, Any]:
+def _build_timeout(contract: Contract) -> dict[str, Any]:
     limits = {
         "connect": contract.take("timeouts.connect_ms"),
         "read": contract.take("timeouts.read_ms"),
         "total": contract.take("retry.attempt_timeout_ms"),
     }
     if contract.retries == 0:
-        limits["total"] = contract.ends_ms(is_retried=False)
+        limits["total"] = contract.take_deadline_ms(is_retried=False)
     contract.lose("timeouts.read_ms", "Applies to pauses between reads, not only to the first byte.", Severity.HINT)
-    trickles = "Applies to connecting and each read, not to the whole body."
-    contract.lose("timeouts.total_ms", "No timeout for all attempts together." if contract.retries != 0 else trickles)
-    contract.lose("retry.attempt_timeout_ms", trickles, Severity.HINT)
+    per_read_note = "Applies to connecting and each read, not to the whole body."
+    contract.lose(
+        "timeouts.total_ms", "No timeout for all attempts together." if contract.retries != 0 else per_read_note
+    )
+    contract.lose("retry.attempt_timeout_ms", per_read_note, Severity.HINT)
     if not any(limits.values()):
         contract.default("retry.attempt_timeout_ms", "Has no time limit.")
     return {name: ms / 1_000 for name, ms in limits.items() if ms}

@@ -22,15 +22,15 @@ class Curve:
             wait = min(wait * self.factor, self.cap)
         return waits
 
-    def in_words(self, count: int) -> str:
-        return f"{', '.join(f'{each:,}' for each in self.waits(count))} ms"
+    def describe(self, count: int) -> str:
+        return f"{', '.join(f'{wait:,}' for wait in self.waits(count))} ms"
 
     @property
     def grows(self) -> bool:
         return self.factor > 1 and self.cap > self.first
 
 
-def curve(contract: Contract, *, factor: float | None = None, whole: bool = False) -> Curve | None:
+def fit_curve(contract: Contract, *, factor: float | None = None, integer_factor: bool = False) -> Curve | None:
     """Return the curve closest to the waits, or None if no waits are stated.
 
     `factor` is for libraries with a fixed factor. Differences are recorded as losses.
@@ -39,30 +39,30 @@ def curve(contract: Contract, *, factor: float | None = None, whole: bool = Fals
     if not waits:
         return None
     first, cap = max(waits[0], 1), max(*waits, 1)
-    grown = factor if factor is not None and max(waits) > waits[0] else _factor(contract, waits)
-    found = Curve(first, max(1.0, float(round(grown)) if whole else grown), max(cap, first))
+    growth = factor if factor is not None and max(waits) > waits[0] else _estimate_factor(contract, waits)
+    curve = Curve(first, max(1.0, float(round(growth)) if integer_factor else growth), max(cap, first))
     contract.take("retry.delays_ms")
-    made = found.waits(len(waits))
-    if any(abs(one - other) > 1 for one, other in zip(made, waits, strict=True)):
-        contract.lose("retry.delays_ms", f"Waits {found.in_words(len(waits))}.")
-    return found
+    actual_waits = curve.waits(len(waits))
+    if any(abs(actual - designed) > 1 for actual, designed in zip(actual_waits, waits, strict=True)):
+        contract.lose("retry.delays_ms", f"Waits {curve.describe(len(waits))}.")
+    return curve
 
 
-def jitter(contract: Contract, library: str, instead: str, *, exact: tuple[str, ...]) -> str:
+def take_jitter(contract: Contract, library: str, instead: str, *, exact: tuple[str, ...]) -> str:
     """Return the type of jitter. If it is not in `exact`, record what the library does instead."""
-    found = contract.take("retry.jitter")
-    if (found or "none") not in exact and contract.waits:
-        contract.differ("retry.jitter", f"{library} {instead}.", Severity.HINT)
-    return found or "none"
+    kind = contract.take("retry.jitter")
+    if (kind or "none") not in exact and contract.waits:
+        contract.note_difference("retry.jitter", f"{library} {instead}.", Severity.HINT)
+    return kind or "none"
 
 
-def _factor(contract: Contract, waits: list[int]) -> float:
-    if contract.look("retry.strategy") in (None, "exponential"):
+def _estimate_factor(contract: Contract, waits: list[int]) -> float:
+    if contract.peek("retry.strategy") in (None, "exponential"):
         try:
-            stated = Decimal(contract.look("retry.multiplier") or "2")
+            multiplier = Decimal(contract.peek("retry.multiplier") or "2")
         except InvalidOperation:
-            stated = Decimal(2)
-        return min(float(stated), 1_000.0)
+            multiplier = Decimal(2)
+        return min(float(multiplier), 1_000.0)
     if len(waits) < 2 or waits[0] < 1:
         return 1.0
     growth: float = (max(waits[-1], 1) / waits[0]) ** (1 / (len(waits) - 1))

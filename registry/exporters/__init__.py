@@ -6,93 +6,93 @@ from itertools import chain
 from ..record import DesignRecord
 from ..record.characters import reveal_hidden
 from . import cloudevents, ddl, definitions
-from .archives import zipped
-from .asyncapi import asyncapi
-from .backstage import backstage
-from .base import CannotExport, Exporter, File, files
-from .markdown import Cover, markdown
-from .openapi import openapi
-from .paper import paper
-from .plain import json_text, yaml_text
-from .saga import saga_mermaid
-from .schemas import json_schema
-from .topology import topology_mermaid
+from .archives import write_zip
+from .asyncapi import write_asyncapi
+from .backstage import write_backstage
+from .base import CannotExport, Exporter, File, list_files
+from .markdown import Cover, write_markdown
+from .openapi import write_openapi
+from .paper import write_html
+from .plain import write_json, write_yaml
+from .saga import write_saga_mermaid
+from .schemas import write_json_schema
+from .topology import write_topology_mermaid
 
-__all__ = ["ARCHIVE", "EVIDENCE", "EXPORTERS", "GROUPS", "CannotExport", "Exporter", "File", "files", "find"]
+__all__ = ["ARCHIVE", "EVIDENCE", "EXPORTERS", "GROUPS", "CannotExport", "Exporter", "File", "find", "list_files"]
 
 
-def _visible(write: Callable[..., str]) -> Callable[[DesignRecord, Cover], str]:
+def _reveal_hidden_in(write: Callable[..., str]) -> Callable[[DesignRecord, Cover], str]:
     """Show invisible characters by their code points in formats for readers. YAML and JSON have escapes for them."""
     return lambda record, cover: reveal_hidden(write(record, cover))
 
 
-def _pdf(record: DesignRecord, cover: Cover) -> bytes:
+def _write_pdf(record: DesignRecord, cover: Cover) -> bytes:
     # Most processes never need these libraries, which are large.
-    from .printing.pdf import pdf
+    from .printing.pdf import write_pdf
 
-    return pdf(record, cover)
-
-
-def _word(record: DesignRecord, cover: Cover) -> bytes:
-    from .printing.word import word
-
-    return word(record, cover)
+    return write_pdf(record, cover)
 
 
-def _archive(record: DesignRecord, cover: Cover) -> bytes:
+def _write_word(record: DesignRecord, cover: Cover) -> bytes:
+    from .printing.word import write_word
+
+    return write_word(record, cover)
+
+
+def _write_archive(record: DesignRecord, cover: Cover) -> bytes:
     """Return all files. For one that can't be written, a text file gives the reason."""
-    found: dict[str, str | bytes] = {}
-    for file in files(record, chain(*GROUPS.values())):
+    contents: dict[str, str | bytes] = {}
+    for file in list_files(record, chain(*GROUPS.values())):
         try:
-            found[file.name(cover)] = file.write(record, cover)
-        except CannotExport as refusal:
-            found[f"{file.name(cover)}.error.txt"] = f"{refusal}\n"
-    return zipped((name, content) for name, content in found.items() if content)
+            contents[file.name(cover)] = file.write(record, cover)
+        except CannotExport as error:
+            contents[f"{file.name(cover)}.error.txt"] = f"{error}\n"
+    return write_zip((name, content) for name, content in contents.items() if content)
 
 
 PRINTED = (
     Exporter("pdf", "PDF", "The whole document with diagrams and signatures, as PDF/A for an archive.",
-             ".pdf", "application/pdf", _pdf, is_text=False),
+             ".pdf", "application/pdf", _write_pdf, is_text=False),
     Exporter("docx", "Word", "The whole document, to edit or to put into your company's template.",
-             ".docx", "application/vnd.openxmlformats-officedocument.wordprocessingml.document", _word, is_text=False),
+             ".docx", "application/vnd.openxmlformats-officedocument.wordprocessingml.document", _write_word, is_text=False),
 )  # fmt: skip
 DOCUMENTS = (
     Exporter("markdown", "Markdown", "The whole document with its history and signatures, for a wiki or an archive.",
-             ".md", "text/markdown", _visible(markdown)),
+             ".md", "text/markdown", _reveal_hidden_in(write_markdown)),
     Exporter("html", "Web page", "One file with all diagrams, to send or print.",
-             ".html", "text/html", _visible(paper), is_text=False),
+             ".html", "text/html", _reveal_hidden_in(write_html), is_text=False),
 )  # fmt: skip
 SOURCES = (
     Exporter("yaml", "YAML", "The record as text, to store with your code or import again.",
-             ".yaml", "application/yaml", lambda record, cover: yaml_text(record)),
+             ".yaml", "application/yaml", lambda record, cover: write_yaml(record)),
     Exporter("json", "JSON", "The record for programs. The schema is at /api/schemas/design-record.json.",
-             ".json", "application/json", lambda record, cover: json_text(record)),
+             ".json", "application/json", lambda record, cover: write_json(record)),
     Exporter("topology", "Topology as Mermaid", "The diagram as text, for pages that support Mermaid.",
-             ".topology.mmd", "text/vnd.mermaid", _visible(lambda record, cover: topology_mermaid(record))),
+             ".topology.mmd", "text/vnd.mermaid", _reveal_hidden_in(lambda record, cover: write_topology_mermaid(record))),
     Exporter("saga", "Saga as Mermaid", "The saga's steps and their compensation, as a sequence diagram.",
-             ".saga.mmd", "text/vnd.mermaid", _visible(lambda record, cover: saga_mermaid(record))),
+             ".saga.mmd", "text/vnd.mermaid", _reveal_hidden_in(lambda record, cover: write_saga_mermaid(record))),
 )  # fmt: skip
 FOR_TOOLS = (
     Exporter("openapi", "OpenAPI 3.1", "Operations, schemas, errors and authentication of a REST contract.",
-             ".openapi.yaml", "application/yaml", openapi, protocol="rest"),
+             ".openapi.yaml", "application/yaml", write_openapi, protocol="rest"),
     Exporter("asyncapi", "AsyncAPI 3.0", "Topics, events, and WebSocket and AMQP contracts.",
-             ".asyncapi.yaml", "application/yaml", asyncapi),
+             ".asyncapi.yaml", "application/yaml", write_asyncapi),
     Exporter("proto", "Protocol Buffers", "The service and the messages of a gRPC contract.",
-             ".proto", "text/plain", _visible(definitions.proto), protocol="grpc"),
+             ".proto", "text/plain", _reveal_hidden_in(definitions.write_proto), protocol="grpc"),
     Exporter("graphql", "GraphQL", "The schema or the operations of a GraphQL contract.",
-             ".graphql", "text/plain", _visible(definitions.graphql), protocol="graphql"),
+             ".graphql", "text/plain", _reveal_hidden_in(definitions.write_graphql), protocol="graphql"),
     Exporter("json-schema", "JSON Schema", "A definition for each request, response, frame and event.",
-             ".schema.json", "application/schema+json", json_schema),
+             ".schema.json", "application/schema+json", write_json_schema),
     Exporter("cloudevents", "CloudEvents", "The examples of all events as a batch, for tests.",
-             ".cloudevents.json", "application/cloudevents-batch+json", cloudevents.batch),
+             ".cloudevents.json", "application/cloudevents-batch+json", cloudevents.write_batch),
     Exporter("backstage", "Backstage", "The integration as a System, with Components, APIs and Resources.",
-             ".catalog-info.yaml", "application/yaml", backstage),
+             ".catalog-info.yaml", "application/yaml", write_backstage),
     Exporter("ddl-postgresql", "PostgreSQL table", "The processed_events table, with which consumers skip duplicates.",
-             ".postgresql.sql", "application/sql", ddl.postgresql),
+             ".postgresql.sql", "application/sql", ddl.write_postgresql),
     Exporter("ddl-mysql", "MySQL table", "The processed_events table for MySQL 8 or later.",
-             ".mysql.sql", "application/sql", ddl.mysql),
+             ".mysql.sql", "application/sql", ddl.write_mysql),
 )  # fmt: skip
-ARCHIVE = Exporter("all.zip", "All files", "Every export.", ".zip", "application/zip", _archive, is_text=False)
+ARCHIVE = Exporter("all.zip", "All files", "Every export.", ".zip", "application/zip", _write_archive, is_text=False)
 
 GROUPS = {"Documents": (*PRINTED, *DOCUMENTS), "For other tools": FOR_TOOLS, "Record and diagrams": SOURCES}
 EXPORTERS = (*chain(*GROUPS.values()), ARCHIVE)
@@ -101,4 +101,4 @@ EVIDENCE = (*DOCUMENTS, *SOURCES)
 
 
 def find(name: str) -> Exporter | None:
-    return next((each for each in EXPORTERS if each.name == name), None)
+    return next((exporter for exporter in EXPORTERS if exporter.name == name), None)

@@ -49,21 +49,27 @@ class File:
 
     def write(self, record: DesignRecord, cover: Cover) -> str | bytes:
         if self.contract:
-            contracts = tuple(each for each in record.contracts if each.name == self.contract)
+            contracts = tuple(contract for contract in record.contracts if contract.name == self.contract)
             record = record.model_copy(update={"contracts": contracts})
         return self.exporter.write(record, cover)
 
 
-def files(record: DesignRecord, exporters: Iterable[Exporter]) -> Iterator[File]:
+def list_files(record: DesignRecord, exporters: Iterable[Exporter]) -> Iterator[File]:
     """List the files in these formats. Some of them may be empty."""
     for exporter in exporters:
-        names = dict.fromkeys(each.name or "" for each in record.contracts if each.protocol == exporter.protocol)
+        names = dict.fromkeys(
+            contract.name or "" for contract in record.contracts if contract.protocol == exporter.protocol
+        )
         yield from (File(exporter, name) for name in (names if len(names) > 1 else [""]))
 
 
-def identifier(text: str | None, taken: Container[str] = ()) -> str:
+def to_identifier(text: str | None, used_names: Container[str] = ()) -> str:
     """Return a name that OpenAPI, AsyncAPI and Backstage allow, and that isn't taken."""
     name = re.sub(r"[^A-Za-z0-9._-]+", "-", text or "unnamed").strip("._-")
     if not name or len(name) > MAX_NAME_LENGTH:
         name = f"{name[: MAX_NAME_LENGTH - 9]}-{hashlib.sha256(str(text).encode()).hexdigest()[:8]}".lstrip("-")
-    return next(each for each in chain([name], (f"{name}-{number}" for number in count(2))) if each not in taken)
+    return next(
+        candidate
+        for candidate in chain([name], (f"{name}-{number}" for number in count(2)))
+        if candidate not in used_names
+    )

@@ -5,26 +5,26 @@ from typing import Any
 from ..record import DesignRecord
 from ..record.events import Event
 from .markdown import Cover
-from .plain import as_json, stated
-from .schemas import parsed
+from .plain import as_json, non_empty
+from .schemas import parse_json
 
 
-def batch(record: DesignRecord, cover: Cover) -> str:
+def write_batch(record: DesignRecord, cover: Cover) -> str:
     """Return the examples of all events in the JSON batch format."""
-    examples = [parsed(each.example, each.name or "an event") for each in record.events if each.example]
+    examples = [parse_json(event.example, event.name or "an event") for event in record.events if event.example]
     return as_json(examples) if examples else ""
 
 
-def envelope_schema(event: Event, data: dict[str, str] | None) -> dict[str, Any]:
+def build_envelope_schema(event: Event, data: dict[str, str] | None) -> dict[str, Any]:
     """Return the JSON Schema of the whole event."""
     return {
         "type": "object",
         "required": ["specversion", "id", "source", "type"],
-        "properties": stated(
+        "properties": non_empty(
             specversion={"const": "1.0"},
             id={"type": "string"},
-            source=stated(type="string", examples=event.source and [event.source]),
-            type=stated(type="string", const=event.type),
+            source=non_empty(type="string", examples=event.source and [event.source]),
+            type=non_empty(type="string", const=event.type),
             subject=event.subject and {"type": "string", "description": event.subject},
             data=data,
         ),

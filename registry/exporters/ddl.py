@@ -35,17 +35,17 @@ CLEAN_UP = """
 """
 
 
-def postgresql(record: DesignRecord, cover: Cover) -> str:
-    return _script(record, POSTGRESQL, "now() AT TIME ZONE 'UTC' - interval '{} seconds'")
+def write_postgresql(record: DesignRecord, cover: Cover) -> str:
+    return _build_script(record, POSTGRESQL, "now() AT TIME ZONE 'UTC' - interval '{} seconds'")
 
 
-def mysql(record: DesignRecord, cover: Cover) -> str:
-    return _script(record, MYSQL, "UTC_TIMESTAMP(6) - INTERVAL {} SECOND")
+def write_mysql(record: DesignRecord, cover: Cover) -> str:
+    return _build_script(record, MYSQL, "UTC_TIMESTAMP(6) - INTERVAL {} SECOND")
 
 
-def _script(record: DesignRecord, table: str, ago: str) -> str:
+def _build_script(record: DesignRecord, table: str, cutoff_sql: str) -> str:
     if record.deduplication.strategy != "processed_events":
         return ""
     if not (window := record.deduplication.window):
         return table
-    return table + CLEAN_UP.format(window=format_duration(window), before=ago.format(to_seconds(window)))
+    return table + CLEAN_UP.format(window=format_duration(window), before=cutoff_sql.format(to_seconds(window)))

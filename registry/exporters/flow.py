@@ -27,7 +27,7 @@ class Service:
 
 
 @dataclass(frozen=True, slots=True)
-class Middle:
+class Intermediary:
     """What a call passes through: a gateway, an exchange, or a file location."""
 
     kind: Literal["gateway", "exchange", "files"]
@@ -42,7 +42,7 @@ class Call:
     contract: Contract
     caller: Service
     callee: Service
-    through: Middle | None
+    through: Intermediary | None
 
     @property
     def name(self) -> str:
@@ -79,9 +79,9 @@ class Channel:
     links: tuple[Link, ...]
     dead_letter: str | None
 
-    def on(self, side: Side) -> list[Link]:
+    def list_links(self, side: Side) -> list[Link]:
         """Return the links on one side."""
-        return [each for each in self.links if each.service.side == side]
+        return [link for link in self.links if link.service.side == side]
 
 
 @dataclass(frozen=True, slots=True)
@@ -92,93 +92,97 @@ class Flow:
     calls: tuple[Call, ...]
     channels: tuple[Channel, ...]
     store: str | None
-    store_of: tuple[Service, ...]
+    store_users: tuple[Service, ...]
     alert: str | None
 
-    def side(self, side: Side) -> list[Service]:
+    def list_services(self, side: Side) -> list[Service]:
         """Return the services on one side, in order."""
-        return [each for each in self.services if each.side == side]
+        return [service for service in self.services if service.side == side]
 
 
-def flow(record: DesignRecord) -> Flow:
+def build_flow(record: DesignRecord) -> Flow:
     """Derive the flow from a record: what it states, and what its contracts, topics and topology imply."""
-    return _Reader(record).flow()
+    return _FlowBuilder(record).build()
 
 
-class _Reader:
+class _FlowBuilder:
     """Collects the services while reading a record, so that each system has only one box."""
 
     def __init__(self, record: DesignRecord) -> None:
         self.record = record
         self.services: dict[str, Service] = {}
-        self.teams = {each.system: each.team for each in record.parties}
+        self.teams = {party.system: party.team for party in record.parties}
         for party in record.parties:
             if party.system:
                 self.service(party.system, party.role or "consumer")
 
-    def flow(self) -> Flow:
-        names = {each.dead_letter for each in self.record.topics if each.dead_letter}
-        topics = [each for each in self.record.topics if each.name and each.name not in names]
-        riding = {each.name: _carrier(each, topics) for each in self.record.contracts if each.protocol == "amqp"}
-        calls = [self.call(each) for each in self.record.contracts if not riding.get(each.name)]
-        channels = self.channels(topics, riding)
+    def build(self) -> Flow:
+        dead_letter_names = {topic.dead_letter for topic in self.record.topics if topic.dead_letter}
+        topics = [topic for topic in self.record.topics if topic.name and topic.name not in dead_letter_names]
+        amqp_topics = {
+            contract.name: _find_amqp_topic(contract, topics)
+            for contract in self.record.contracts
+            if contract.protocol == "amqp"
+        }
+        calls = [self.build_call(contract) for contract in self.record.contracts if not amqp_topics.get(contract.name)]
+        channels = self.build_channels(topics, amqp_topics)
         return Flow(
             services=tuple(self.services.values()),
             calls=tuple(sorted(calls, key=self.order)),
-            channels=tuple(_together(channels)),
+            channels=tuple(_group_by_dead_letter(channels)),
             store=self.record.topology.provider_store,
-            store_of=tuple(self.with_store()),
-            alert=self.alert(),
+            store_users=tuple(self.list_store_users()),
+            alert=self.get_alert_name(),
         )
 
     def service(self, system: str, side: Side) -> Service:
         if system not in self.services:
-            name = self.topology_name(side)
+            name = self.get_topology_name(side)
             team = self.teams.get(system)
             detail = system if name else f"team {team}" if team else ""
             self.services[system] = Service(system, name or system, detail, side)
         return self.services[system]
 
-    def topology_name(self, side: Side) -> str | None:
+    def get_topology_name(self, side: Side) -> str | None:
         """Return the service's own name. It is stated once per side, so it belongs to the first system on that side."""
-        first = not any(each.side == side and each.kind == "service" for each in self.services.values())
+        is_first = not any(service.side == side and service.kind == "service" for service in self.services.values())
         topology = self.record.topology
-        return (topology.consumer_service if side == "consumer" else topology.provider_service) if first else None
+        return (topology.consumer_service if side == "consumer" else topology.provider_service) if is_first else None
 
-    def worker(self, side: Side, system: str) -> Service:
+    def ensure_worker(self, side: Side, system: str) -> Service:
         """Return the service that handles the messages of `system`: its worker if one is stated, or else the system
         itself.
         """
         service = self.service(system, side)
         name = self.record.topology.worker
-        first = next((each for each in self.services.values() if each.side == "provider"), None)
+        first = next((candidate for candidate in self.services.values() if candidate.side == "provider"), None)
         if service.side == "consumer" or not name or service is not first:
             return service
         worker = Service(f"worker {system}", name, system, "provider", "worker")
         return self.services.setdefault(worker.key, worker)
 
-    def call(self, contract: Contract) -> Call:
-        caller = self.party(contract.consumer, "consumer", contract.provider)
-        callee = self.party(contract.provider, "provider", contract.consumer)
-        return Call(contract, caller, callee, self.middle(contract))
+    def build_call(self, contract: Contract) -> Call:
+        caller = self.ensure_party(contract.consumer, "consumer", contract.provider)
+        callee = self.ensure_party(contract.provider, "provider", contract.consumer)
+        return Call(contract, caller, callee, self.build_intermediary(contract))
 
-    def party(self, system: str | None, side: Side, opposite: str | None) -> Service:
+    def ensure_party(self, system: str | None, side: Side, opposite: str | None) -> Service:
         """Return one end of a contract. If it is not stated, it is placed on the opposite side of the other end."""
         if not system and opposite in self.services:
             side = "consumer" if self.services[opposite].side == "provider" else "provider"
         return self.service(system or side, side)
 
-    def middle(self, contract: Contract) -> Middle | None:
+    def build_intermediary(self, contract: Contract) -> Intermediary | None:
         definition = contract.definition
         if contract.protocol == "file":
             location = (definition.location or "").removesuffix("/").split("://")[-1]
-            facts = tuple(each for each in (location, definition.schedule) if each)
-            return Middle("files", definition.file_pattern or "Files", facts)
+            facts = tuple(fact for fact in (location, definition.schedule) if fact)
+            return Intermediary("files", definition.file_pattern or "Files", facts)
         if contract.protocol == "amqp":
             key = (f"key {definition.routing_key}",) if definition.routing_key else ()
-            return Middle("exchange", definition.exchange or "Message exchange", key)
+            return Intermediary("exchange", definition.exchange or "Message exchange", key)
         gateway = self.record.topology.gateway
-        return Middle("gateway", gateway) if gateway else None
+        return Intermediary("gateway", gateway) if gateway else None
 
     def order(self, call: Call) -> tuple[int, int, int, int]:
         kinds = ("gateway", "exchange", "files")
@@ -187,106 +191,114 @@ class _Reader:
         reverse = call.caller.side == "provider"
         return (reverse, kind, keys.index(call.caller.key), keys.index(call.callee.key))
 
-    def channels(self, topics: list[Topic], riding: dict[str | None, Topic | None]) -> list[Channel]:
+    def build_channels(self, topics: list[Topic], amqp_topics: dict[str | None, Topic | None]) -> list[Channel]:
         topology = self.record.topology
-        found = [self.channel(each, topics, riding) for each in topics]
-        if not found and topology.queue:
-            found = [self.channel(Topic(name=topology.queue, dead_letter=topology.dead_letter_queue), topics, riding)]
-        return found
+        channels = [self.channel(topic, topics, amqp_topics) for topic in topics]
+        if not channels and topology.queue:
+            channels = [
+                self.channel(Topic(name=topology.queue, dead_letter=topology.dead_letter_queue), topics, amqp_topics)
+            ]
+        return channels
 
-    def channel(self, topic: Topic, topics: list[Topic], riding: dict[str | None, Topic | None]) -> Channel:
-        events = _events_on(topic, self.record.events, topics)
-        contract = next((each for each in self.record.contracts if riding.get(each.name) is topic), None)
-        links = [*self.readers(topic, events, contract), self.writer(topic, events, contract)]
+    def channel(self, topic: Topic, topics: list[Topic], amqp_topics: dict[str | None, Topic | None]) -> Channel:
+        events = _list_topic_events(topic, self.record.events, topics)
+        contract = next(
+            (candidate for candidate in self.record.contracts if amqp_topics.get(candidate.name) is topic), None
+        )
+        links = [*self.build_reader_links(topic, events, contract), self.build_writer_link(topic, events, contract)]
         parts = f"{topic.partitions} partitions" if (topic.partitions or 0) > 1 else ""
-        kept = f"kept {format_duration(topic.retention)}" if topic.retention else ""
-        dead = topic.dead_letter or (None if self.record.topics[1:] else self.record.topology.dead_letter_queue)
-        details = tuple(each for each in (parts, kept) if each)
-        return Channel(topic.name or "queue", topic.kind or "queue", details, tuple(links), dead)
+        retention = f"kept {format_duration(topic.retention)}" if topic.retention else ""
+        dead_letter = topic.dead_letter or (None if self.record.topics[1:] else self.record.topology.dead_letter_queue)
+        details = tuple(detail for detail in (parts, retention) if detail)
+        return Channel(topic.name or "queue", topic.kind or "queue", details, tuple(links), dead_letter)
 
-    def readers(self, topic: Topic, events: list[Event], contract: Contract | None) -> list[Link]:
-        systems = list(dict.fromkeys(each for event in events for each in event.consumed_by))
+    def build_reader_links(self, topic: Topic, events: list[Event], contract: Contract | None) -> list[Link]:
+        systems = list(dict.fromkeys(system for event in events for system in event.consumed_by))
         if contract and contract.consumer and contract.consumer not in systems:
             systems.append(contract.consumer)
-        writer = self.writer_of(topic, events, contract)
-        named = [each for each in systems if each != writer] or self.others(writer)
-        named = [each for each in named if _group_of(each, topic)] or named
-        lonely = len(named) == 1 and len(topic.consumer_groups) > 0
+        writer = self.find_writer(topic, events, contract)
+        readers = [system for system in systems if system != writer] or self.others(writer)
+        readers = [system for system in readers if _find_consumer_group(system, topic)] or readers
+        is_only_reader = len(readers) == 1 and len(topic.consumer_groups) > 0
         return [
             Link(
-                self.worker("consumer", each),
+                self.ensure_worker("consumer", system),
                 publishes=False,
-                lines=(topic.consumer_groups[0],) if lonely else tuple(_group_of(each, topic)),
-                contract=contract if contract and contract.consumer == each else None,
+                lines=(topic.consumer_groups[0],) if is_only_reader else tuple(_find_consumer_group(system, topic)),
+                contract=contract if contract and contract.consumer == system else None,
             )
-            for each in named
+            for system in readers
         ]
 
     def others(self, writer: str) -> list[str]:
         """Return the parties opposite the writer, which are the readers if the record names none."""
         side = self.service(writer, "provider").side
-        return [each.key for each in self.services.values() if each.side != side and each.kind == "service"]
+        return [service.key for service in self.services.values() if service.side != side and service.kind == "service"]
 
-    def writer_of(self, topic: Topic, events: list[Event], contract: Contract | None) -> str:
-        stated = topic.producer or next((each.published_by for each in events if each.published_by), None)
-        if not stated and contract:
-            stated = contract.provider
-        first = next((each.key for each in self.services.values() if each.side == "provider"), "provider")
-        return stated or first
+    def find_writer(self, topic: Topic, events: list[Event], contract: Contract | None) -> str:
+        producer = topic.producer or next((event.published_by for event in events if event.published_by), None)
+        if not producer and contract:
+            producer = contract.provider
+        first = next((service.key for service in self.services.values() if service.side == "provider"), "provider")
+        return producer or first
 
-    def writer(self, topic: Topic, events: list[Event], contract: Contract | None) -> Link:
-        system = self.writer_of(topic, events, contract)
-        names = tuple(each.name for each in events if each.name)
-        return Link(self.worker("provider", system), publishes=True, lines=names)
+    def build_writer_link(self, topic: Topic, events: list[Event], contract: Contract | None) -> Link:
+        system = self.find_writer(topic, events, contract)
+        names = tuple(event.name for event in events if event.name)
+        return Link(self.ensure_worker("provider", system), publishes=True, lines=names)
 
-    def with_store(self) -> list[Service]:
-        services = [each for each in self.services.values() if each.side == "provider"]
+    def list_store_users(self) -> list[Service]:
+        services = [service for service in self.services.values() if service.side == "provider"]
         if not self.record.topology.provider_store or not services:
             return []
-        return [each for each in services if each is services[0] or each.kind == "worker"]
+        return [service for service in services if service is services[0] or service.kind == "worker"]
 
-    def alert(self) -> str | None:
-        channel = next((each.channel for each in self.record.monitoring.alert_routes if each.channel), None)
+    def get_alert_name(self) -> str | None:
+        channel = next((route.channel for route in self.record.monitoring.alert_routes if route.channel), None)
         return self.record.topology.alert_system or (labels.format_choice(channel) if channel else None)
 
 
-def _together(channels: list[Channel]) -> list[Channel]:
+def _group_by_dead_letter(channels: list[Channel]) -> list[Channel]:
     """Sort channels with the same dead-letter queue next to each other, and otherwise keep the order of the record."""
-    first = {each.dead_letter or each.name: index for index, each in reversed(list(enumerate(channels)))}
-    return sorted(channels, key=lambda each: first[each.dead_letter or each.name])
+    first = {channel.dead_letter or channel.name: index for index, channel in reversed(list(enumerate(channels)))}
+    return sorted(channels, key=lambda channel: first[channel.dead_letter or channel.name])
 
 
-def _carrier(contract: Contract, topics: list[Topic]) -> Topic | None:
+def _find_amqp_topic(contract: Contract, topics: list[Topic]) -> Topic | None:
     """Return an AMQP contract's topic: the one that its routing key or exchange names, or the provider's first."""
     definition = contract.definition
     for word in (definition.routing_key, definition.exchange):
         for topic in topics:
             if word and word.rstrip(".*#") in (topic.name or ""):
                 return topic
-    return next((each for each in topics if each.producer == contract.provider), None)
+    return next((candidate for candidate in topics if candidate.producer == contract.provider), None)
 
 
-def _events_on(topic: Topic, events: tuple[Event, ...], topics: list[Topic]) -> list[Event]:
+def _list_topic_events(topic: Topic, events: tuple[Event, ...], topics: list[Topic]) -> list[Event]:
     """Return the events of the topic's producer. If it has several topics, match the entity with the topic's name."""
-    own = [each for each in events if not topic.producer or each.published_by in (topic.producer, None)]
-    rivals = [each for each in topics if each.producer == topic.producer]
-    if len(rivals) < 2:
-        return own
-    named = [each for each in own if _entity(each) in (topic.name or "").lower()]
-    orphans = [each for each in own if not any(_entity(each) in (other.name or "").lower() for other in rivals)]
-    return named + (orphans if topic is rivals[0] else [])
+    producer_events = [event for event in events if not topic.producer or event.published_by in (topic.producer, None)]
+    producer_topics = [candidate for candidate in topics if candidate.producer == topic.producer]
+    if len(producer_topics) < 2:
+        return producer_events
+    matching = [event for event in producer_events if _get_entity(event) in (topic.name or "").lower()]
+    orphans = [
+        event
+        for event in producer_events
+        if not any(_get_entity(event) in (other.name or "").lower() for other in producer_topics)
+    ]
+    return matching + (orphans if topic is producer_topics[0] else [])
 
 
-def _entity(event: Event) -> str:
+def _get_entity(event: Event) -> str:
     return (event.name or "").split(".")[0].lower()
 
 
-def _group_of(system: str, topic: Topic) -> list[str]:
+def _find_consumer_group(system: str, topic: Topic) -> list[str]:
     stem = system.removesuffix("-service").removesuffix("-system")
-    return [each for each in topic.consumer_groups if stem in each][:1]
+    return [group for group in topic.consumer_groups if stem in group][:1]
 
 
-def breaker_lines(breaker: CircuitBreaker) -> list[str]:
+def summarize_breaker(breaker: CircuitBreaker) -> list[str]:
     """Return the main values of a circuit breaker, or an empty list if none are stated."""
     lines = []
     if breaker.failure_percent is not None:
@@ -297,47 +309,47 @@ def breaker_lines(breaker: CircuitBreaker) -> list[str]:
     return lines
 
 
-def retry_lines(retry: Retry) -> list[str]:
+def summarize_retry(retry: Retry) -> list[str]:
     """Return the main values of a retry policy, or an empty list if there are none or nothing is retried."""
     if not retry.max_retries:
         return []
     waits = retry.waits_ms() or ()
     times = "1 retry" if retry.max_retries == 1 else f"{retry.max_retries} retries"
-    return [times, *([_waits(waits)] if waits else [])]
+    return [times, *([_format_waits(waits)] if waits else [])]
 
 
 _UNITS = (("min", 60_000), ("s", 1_000), ("ms", 1))
 
 
-def _waits(waits: tuple[int, ...]) -> str:
-    unit, scale = next((name, size) for name, size in _UNITS if all(each % size == 0 for each in waits))
-    shown = [f"{each // scale}" for each in waits[:3]] + (["…"] if len(waits) > 3 else [])
-    return f"{', '.join(shown)} {unit}"
+def _format_waits(waits: tuple[int, ...]) -> str:
+    unit, scale = next((name, size) for name, size in _UNITS if all(wait % size == 0 for wait in waits))
+    numbers = [f"{wait // scale}" for wait in waits[:3]] + (["…"] if len(waits) > 3 else [])
+    return f"{', '.join(numbers)} {unit}"
 
 
-def in_sentences(whole: Flow) -> str:
+def describe_flow(flow: Flow) -> str:
     """Describe the diagram in sentences for screen readers."""
-    sentences = [_call_sentence(each) for each in whole.calls]
-    for channel in whole.channels:
-        writers = _names(each.service for each in channel.links if each.publishes)
-        readers = _names(each.service for each in channel.links if not each.publishes)
+    sentences = [_describe_call(call) for call in flow.calls]
+    for channel in flow.channels:
+        writers = _join_titles(link.service for link in channel.links if link.publishes)
+        readers = _join_titles(link.service for link in channel.links if not link.publishes)
         sentences.append(f"{writers} publishes to {channel.name}; {readers or 'no one'} consumes it.")
         if channel.dead_letter:
-            told = f", which alerts {whole.alert}" if whole.alert else ""
-            sentences.append(f"Messages of {channel.name} that fail go to {channel.dead_letter}{told}.")
-    if whole.store and whole.store_of:
-        sentences.append(f"{whole.store_of[0].title} keeps its data in {whole.store}.")
+            alert_clause = f", which alerts {flow.alert}" if flow.alert else ""
+            sentences.append(f"Messages of {channel.name} that fail go to {channel.dead_letter}{alert_clause}.")
+    if flow.store and flow.store_users:
+        sentences.append(f"{flow.store_users[0].title} keeps its data in {flow.store}.")
     return " ".join(sentences) or "Empty."
 
 
-def _call_sentence(call: Call) -> str:
+def _describe_call(call: Call) -> str:
     through = f" through {call.through.title}" if call.through else ""
     verb = {"file": "fetches files of", "amqp": "reads messages of"}.get(call.contract.protocol or "", "calls")
-    breaker = ", ".join(breaker_lines(call.contract.policy.circuit_breaker))
+    breaker = ", ".join(summarize_breaker(call.contract.policy.circuit_breaker))
     facts = [call.protocol or "protocol not stated", *([f"circuit breaker {breaker}"] if breaker else [])]
-    facts += retry_lines(call.contract.policy.retry)[:1]
+    facts += summarize_retry(call.contract.policy.retry)[:1]
     return f"{call.caller.title} {verb} {call.callee.title}{through} by {call.name} ({'; '.join(facts)})."
 
 
-def _names(services: Iterable[Service]) -> str:
-    return " and ".join(each.title for each in services)
+def _join_titles(services: Iterable[Service]) -> str:
+    return " and ".join(service.title for service in services)

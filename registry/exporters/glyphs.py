@@ -14,20 +14,20 @@ _BOLD = 1.12
 
 
 @functools.lru_cache(maxsize=4_096)
-def width(text: str, size: float, *, bold: bool = False) -> float:
+def measure_width(text: str, size: float, *, bold: bool = False) -> float:
     """Return the width of one line of `text` in pixels at font size `size`."""
-    thousandths = sum(_WIDTHS.get(each, _OTHER_LATIN if each < "\u2000" else _OTHER) for each in text)
+    thousandths = sum(_WIDTHS.get(character, _OTHER_LATIN if character < "\u2000" else _OTHER) for character in text)
     return thousandths * size / 1_000 * (_BOLD if bold else 1)
 
 
-def shortened(text: str, room: float, size: float, *, bold: bool = False) -> str:
-    """Return `text`, cut off with an ellipsis if it is wider than `room` pixels."""
-    if width(text, size, bold=bold) <= room:
+def truncate_to_width(text: str, max_width: float, size: float, *, bold: bool = False) -> str:
+    """Return `text`, cut off with an ellipsis if it is wider than `max_width` pixels."""
+    if measure_width(text, size, bold=bold) <= max_width:
         return text
-    kept = text
-    while kept and width(kept + "…", size, bold=bold) > room:
-        kept = kept[:-1]
-    return kept.rstrip(" .-_·") + "…"
+    prefix = text
+    while prefix and measure_width(prefix + "…", size, bold=bold) > max_width:
+        prefix = prefix[:-1]
+    return prefix.rstrip(" .-_·") + "…"
 
 
 @dataclass(frozen=True, slots=True)
@@ -42,22 +42,24 @@ class Text:
     @property
     def width(self) -> float:
         """The width in pixels."""
-        return width(self.text, self.size, bold=self.bold)
+        return measure_width(self.text, self.size, bold=self.bold)
 
-    def at(self, x: float, y: float, room: float = float("inf"), anchor: str = "middle") -> str:
+    def at(self, x: float, y: float, max_width: float = float("inf"), anchor: str = "middle") -> str:
         """Return this line as SVG with its baseline at `y`. Text that is cut off has the full text as a tooltip."""
-        shown = shortened(self.text, room, self.size, bold=self.bold)
-        title = f"<title>{xml(self.text)}</title>" if shown != self.text else ""
+        label = truncate_to_width(self.text, max_width, self.size, bold=self.bold)
+        title = f"<title>{escape_xml(self.text)}</title>" if label != self.text else ""
         weight = ' font-weight="600"' if self.bold else ""
-        place = f'x="{number(x)}" y="{number(y)}" text-anchor="{anchor}" font-size="{number(self.size)}"'
-        return f'<text class="{self.css}" {place}{weight}>{title}{xml(shown)}</text>'
+        place = (
+            f'x="{format_coord(x)}" y="{format_coord(y)}" text-anchor="{anchor}" font-size="{format_coord(self.size)}"'
+        )
+        return f'<text class="{self.css}" {place}{weight}>{title}{escape_xml(label)}</text>'
 
 
-def xml(text: str) -> str:
+def escape_xml(text: str) -> str:
     """Escape text for XML elements and attributes."""
     return escape(text, {'"': "&quot;"})
 
 
-def number(value: float) -> str:
+def format_coord(value: float) -> str:
     """Format a coordinate without unnecessary digits."""
     return f"{value:.1f}".rstrip("0").rstrip(".")

@@ -4,7 +4,7 @@ from collections.abc import Iterable
 from dataclasses import dataclass, field
 from typing import Literal
 
-from .glyphs import Text, number, xml
+from .glyphs import Text, escape_xml, format_coord
 
 Shape = Literal["box", "store", "queue", "files", "pill"]
 Point = tuple[float, float]
@@ -29,14 +29,14 @@ class Node:
     @property
     def texts(self) -> list[Text]:
         """The lines of text, starting with the title."""
-        facts = (Text(each, "topo-fact", DETAIL) for each in self.details)
+        facts = (Text(detail, "topo-fact", DETAIL) for detail in self.details)
         return [Text(self.title, "topo-name", TITLE, bold=True), *facts]
 
     @property
-    def wants(self) -> float:
+    def preferred_width(self) -> float:
         """The preferred width."""
         extra = 18.0 if self.shape in ("queue", "files") else 0.0
-        return max(each.width for each in self.texts) + 2 * PAD + extra
+        return max(text.width for text in self.texts) + 2 * PAD + extra
 
 
 @dataclass(frozen=True, slots=True)
@@ -69,40 +69,42 @@ class Box:
         shift = 6.0 if self.node.shape == "store" else 0.0
         first = middle - (len(texts) - 1) * LINE / 2 + 4.5 + shift
         room = self.width - (32 if self.node.shape in ("queue", "files") else 16)
-        lines = "".join(each.at(x, first + index * LINE, room) for index, each in enumerate(texts))
-        return f'<g class="topo-node {self.node.css}" data-node="{xml(self.node.key)}">{self._shape()}{lines}</g>'
+        lines = "".join(text.at(x, first + index * LINE, room) for index, text in enumerate(texts))
+        return f'<g class="topo-node {self.node.css}" data-node="{escape_xml(self.node.key)}">{self._render_shape()}{lines}</g>'
 
-    def _shape(self) -> str:
+    def _render_shape(self) -> str:
         x, y, w, h = self.x, self.y, self.width, self.height
         if self.node.shape == "store":
-            curve = f"a{number(w / 2)} 7 0 0 0 {number(w)} 0"
-            body = f"M{number(x)} {number(y + 7)}{curve}v{number(h - 14)}a{number(w / 2)} 7 0 0 1 {number(-w)} 0z"
-            top = f"M{number(x)} {number(y + 7)}a{number(w / 2)} 7 0 0 1 {number(w)} 0"
-            return path(body, "topo-shape") + path(top, "topo-shape")
+            curve = f"a{format_coord(w / 2)} 7 0 0 0 {format_coord(w)} 0"
+            body = f"M{format_coord(x)} {format_coord(y + 7)}{curve}v{format_coord(h - 14)}a{format_coord(w / 2)} 7 0 0 1 {format_coord(-w)} 0z"
+            top = f"M{format_coord(x)} {format_coord(y + 7)}a{format_coord(w / 2)} 7 0 0 1 {format_coord(w)} 0"
+            return render_path(body, "topo-shape") + render_path(top, "topo-shape")
         if self.node.shape == "queue":
-            tall = f"{number(h / 2)}"
-            over, back = (f"h{number(sign * (w - 14))}a7 {tall} 0 0 1 0 {number(sign * h)}" for sign in (1, -1))
-            body = f"M{number(x + 7)} {number(y)}{over}{back}z"
-            end = f"M{number(self.right - 7)} {number(y)}a7 {tall} 0 0 0 0 {number(h)}"
-            return path(body, "topo-shape") + path(end, "topo-line")
+            tall = f"{format_coord(h / 2)}"
+            over, back = (
+                f"h{format_coord(sign * (w - 14))}a7 {tall} 0 0 1 0 {format_coord(sign * h)}" for sign in (1, -1)
+            )
+            body = f"M{format_coord(x + 7)} {format_coord(y)}{over}{back}z"
+            end = f"M{format_coord(self.right - 7)} {format_coord(y)}a7 {tall} 0 0 0 0 {format_coord(h)}"
+            return render_path(body, "topo-shape") + render_path(end, "topo-line")
         if self.node.shape == "files":
-            body = f"M{number(x)} {number(y)}h{number(w - 14)}l14 14v{number(h - 14)}h{number(-w)}z"
-            fold = f"M{number(self.right - 14)} {number(y)}v14h14"
-            return path(body, "topo-shape") + path(fold, "topo-line")
-        radius = number(h / 2 if self.node.shape == "pill" else 8)
-        size = f'x="{number(x)}" y="{number(y)}" width="{number(w)}" height="{number(h)}" rx="{radius}"'
+            body = f"M{format_coord(x)} {format_coord(y)}h{format_coord(w - 14)}l14 14v{format_coord(h - 14)}h{format_coord(-w)}z"
+            fold = f"M{format_coord(self.right - 14)} {format_coord(y)}v14h14"
+            return render_path(body, "topo-shape") + render_path(fold, "topo-line")
+        radius = format_coord(h / 2 if self.node.shape == "pill" else 8)
+        size = f'x="{format_coord(x)}" y="{format_coord(y)}" width="{format_coord(w)}" height="{format_coord(h)}" rx="{radius}"'
         return f'<rect class="topo-shape" {size} fill="none" stroke="currentColor"/>'
 
 
-def picture(css: str, size: Point, title: str, words: str, body: str) -> str:
+def render_svg(css: str, size: Point, title: str, description: str, body: str) -> str:
     """Return a complete SVG with a title and a description."""
-    width, height = number(size[0]), number(size[1])
+    width, height = format_coord(size[0]), format_coord(size[1])
     place = f'viewBox="0 0 {width} {height}" width="{width}" height="{height}"'
     start = f'<svg xmlns="http://www.w3.org/2000/svg" class="{css}" role="img" {place} fill="currentColor">'
-    return f"{start}<title>{xml(title)}</title><desc>{xml(words)}</desc>{body}</svg>"
+    return f"{start}<title>{escape_xml(title)}</title><desc>{escape_xml(description)}</desc>{body}</svg>"
 
 
-def path(data: str, css: str) -> str:
+def render_path(data: str, css: str) -> str:
     """Return an SVG path, which has the color of the text if there is no stylesheet."""
     return f'<path class="{css}" d="{data}" fill="none" stroke="currentColor"/>'
 
@@ -118,38 +120,40 @@ class Edge:
         """Return the line, shortened to make room for its arrowhead."""
         (x0, y0), (x1, y1) = self.points[-2], self.points[-1]
         dx, dy = (x1 > x0) - (x1 < x0), (y1 > y0) - (y1 < y0)
-        tip = f"{number(x1)},{number(y1)}"
+        tip = f"{format_coord(x1)},{format_coord(y1)}"
         x, y = x1 - dx * 8, y1 - dy * 8
-        wings = " ".join(f"{number(x + side * dy)},{number(y + side * dx)}" for side in (-4, 4))
+        wings = " ".join(f"{format_coord(x + side * dy)},{format_coord(y + side * dx)}" for side in (-4, 4))
         arrow = f'<polygon class="topo-arrow" points="{tip} {wings}" fill="currentColor"/>'
-        line = path(rounded([*self.points[:-1], (x, y)]), "topo-line")
+        line = render_path(build_rounded_path([*self.points[:-1], (x, y)]), "topo-line")
         return f'<g class="{f"topo-edge {self.css}".strip()}">{line}{arrow}</g>'
 
 
-def rounded(points: list[Point], radius: float = 6.0) -> str:
+def build_rounded_path(points: list[Point], radius: float = 6.0) -> str:
     """Return an SVG path through right-angled `points` with rounded corners."""
-    parts = [f"M{number(points[0][0])} {number(points[0][1])}"]
+    parts = [f"M{format_coord(points[0][0])} {format_coord(points[0][1])}"]
     for before, (x, y), after in zip(points, points[1:], points[2:], strict=False):
         r_in = min(radius, (abs(x - before[0]) + abs(y - before[1])) / 2)
         r_out = min(radius, (abs(after[0] - x) + abs(after[1] - y)) / 2)
         r = min(r_in, r_out)
-        near, far = _towards((x, y), before, r), _towards((x, y), after, r)
-        parts.append(f"L{number(near[0])} {number(near[1])}Q{number(x)} {number(y)} {number(far[0])} {number(far[1])}")
-    parts.append(f"L{number(points[-1][0])} {number(points[-1][1])}")
+        near, far = _step_towards((x, y), before, r), _step_towards((x, y), after, r)
+        parts.append(
+            f"L{format_coord(near[0])} {format_coord(near[1])}Q{format_coord(x)} {format_coord(y)} {format_coord(far[0])} {format_coord(far[1])}"
+        )
+    parts.append(f"L{format_coord(points[-1][0])} {format_coord(points[-1][1])}")
     return "".join(parts)
 
 
-def _towards(start: Point, end: Point, length: float) -> Point:
+def _step_towards(start: Point, end: Point, length: float) -> Point:
     dx, dy = end[0] - start[0], end[1] - start[1]
-    whole = abs(dx) + abs(dy) or 1
-    return start[0] + dx / whole * length, start[1] + dy / whole * length
+    distance = abs(dx) + abs(dy) or 1
+    return start[0] + dx / distance * length, start[1] + dy / distance * length
 
 
 @dataclass
 class Column:
     """One column of boxes. With `spans`, a box may cover rows in which it has no edge."""
 
-    least: float
+    min_width: float
     most: float
     spans: bool = False
     nodes: dict[str, Node] = field(default_factory=dict)
@@ -162,7 +166,7 @@ class Column:
         if row not in rows:
             rows.append(row)
 
-    def taken(self, row: int) -> bool:
+    def is_occupied(self, row: int) -> bool:
         """Whether a box covers `row`."""
         return any(first <= row <= last for first, last in (self.run(key) for key in self.nodes))
 
@@ -182,7 +186,9 @@ class Column:
     @property
     def width(self) -> float:
         """The width of the widest node, within limits, or 0 if the column is empty."""
-        return max((min(max(each.wants, self.least), self.most) for each in self.nodes.values()), default=0.0)
+        return max(
+            (min(max(node.preferred_width, self.min_width), self.most) for node in self.nodes.values()), default=0.0
+        )
 
 
 class Grid:
@@ -193,56 +199,56 @@ class Grid:
         self.heights: list[float] = []
         self.gaps: dict[str, float] = {}
         self.boxes: dict[str, Box] = {}
-        self.zone_at: dict[str, tuple[float, float]] = {}
+        self.zone_bounds: dict[str, tuple[float, float]] = {}
 
     def add_row(self, height: float = ROW_HEIGHT) -> int:
         """Add a row at the bottom, and return its number."""
         self.heights.append(height)
         return len(self.heights) - 1
 
-    def top(self, row: int) -> float:
+    def get_top(self, row: int) -> float:
         """Return the upper edge of `row`."""
         return MARGIN + HEADER + sum(self.heights[:row]) + ROW_GAP * row
 
-    def middle(self, row: int) -> float:
+    def get_middle(self, row: int) -> float:
         """Return the vertical center of `row`, where its edges are."""
-        return self.top(row) + self.heights[row] / 2
+        return self.get_top(row) + self.heights[row] / 2
 
     @property
     def bottom(self) -> float:
         """The lower edge of the zones."""
-        return self.top(len(self.heights) - 1) + self.heights[-1] + ZONE_PAD if self.heights else MARGIN + HEADER
+        return self.get_top(len(self.heights) - 1) + self.heights[-1] + ZONE_PAD if self.heights else MARGIN + HEADER
 
     @property
     def right(self) -> float:
         """The right edge of the last zone."""
-        return max((right for _, right in self.zone_at.values()), default=MARGIN)
+        return max((right for _, right in self.zone_bounds.values()), default=MARGIN)
 
-    def settle(self, gaps: Iterable[float], titles: dict[str, float]) -> None:
+    def lay_out(self, gaps: Iterable[float], titles: dict[str, float]) -> None:
         """Calculate the position of every box. `gaps` are the widths between zones, which are at least as wide as their
         titles.
         """
-        x, room = MARGIN, iter(gaps)
+        x, gap_widths = MARGIN, iter(gaps)
         for zone, names in self.zones.items():
             used = [name for name in names if self.columns[name].nodes]
             if not used:
                 continue
-            if self.zone_at:
-                x += next(room)
+            if self.zone_bounds:
+                x += next(gap_widths)
             inner = sum(self.columns[name].width for name in used) + COLUMN_GAP * (len(used) - 1)
             slack = max(0.0, titles.get(zone, 0.0) - inner) / 2
-            left, x = x, x + ZONE_PAD + slack
+            zone_left, x = x, x + ZONE_PAD + slack
             for name in used:
-                self._settle_column(name, x)
+                self._lay_out_column(name, x)
                 x += self.columns[name].width + COLUMN_GAP
             x += ZONE_PAD + slack - COLUMN_GAP
-            self.zone_at[zone] = (left, x)
+            self.zone_bounds[zone] = (zone_left, x)
 
-    def _settle_column(self, name: str, x: float) -> None:
+    def _lay_out_column(self, name: str, x: float) -> None:
         column = self.columns[name]
         width = column.width
         for key, node in column.nodes.items():
             first, last = column.run(key)
-            y = self.top(first)
-            height = self.top(last) + self.heights[last] - y
+            y = self.get_top(first)
+            height = self.get_top(last) + self.heights[last] - y
             self.boxes[key] = Box(node, x, y, width, height)

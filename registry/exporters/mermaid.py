@@ -5,7 +5,7 @@ import re
 from collections.abc import Iterator
 
 from ..record.contracts import Contract
-from .flow import SIDES, Call, Channel, Flow, Side, breaker_lines, retry_lines
+from .flow import SIDES, Call, Channel, Flow, Side, summarize_breaker, summarize_retry
 
 
 class Mermaid:
@@ -22,93 +22,95 @@ class Mermaid:
         """Whether the node was already written."""
         return key in self.ids
 
-    def node(self, key: str, *lines: str, shape: tuple[str, str] = ("[", "]")) -> str:
+    def write_node(self, key: str, *lines: str, shape: tuple[str, str] = ("[", "]")) -> str:
         """Return a node with its lines of text."""
-        text = "<br/>".join(self.text(each) for each in lines)
+        text = "<br/>".join(self.text(line) for line in lines)
         return f'{self.id(key)}{shape[0]}"{text}"{shape[1]}'
 
     @staticmethod
     def text(text: str) -> str:
         """Escape text, so that it cannot end a label or start markup, a comment or a directive."""
-        return _MEANT.sub(lambda found: f"#{ord(found[0])};", _BREAKS.sub(" ", text))
+        return _SPECIAL_CHARACTERS.sub(lambda match: f"#{ord(match[0])};", _BREAKS.sub(" ", text))
 
 
 _BREAKS = re.compile("[\x00-\x1f\x7f-\x9f\u2028\u2029]")
 # Mermaid reads a colon before a # as a color if the line contains the word "style", and %% as a comment.
-_MEANT = re.compile(
+_SPECIAL_CHARACTERS = re.compile(
     r"""[#;"<>|`\[\]\\&*~ﬂ]|(?<![^\W_])_|_(?![^\W_])|:(?! )|%(?=[%{])|(?<=%)[%{]|^[-+=]|(?<=^\d)[.)]|(?<=^\d\d)[.)]"""
 )
 
 
-def flowchart(whole: Flow) -> Iterator[str]:
+def write_flowchart(flow: Flow) -> Iterator[str]:
     """Yield the lines of the flowchart."""
     chart = Mermaid()
     yield "flowchart LR"
     for side in SIDES:
-        systems = [each for each in whole.services if each.side == side]
-        names = ", ".join(each.key for each in systems if each.kind == "service")
-        inside = list(_side(whole, side, chart))
-        if inside:
+        systems = [service for service in flow.services if service.side == side]
+        names = ", ".join(service.key for service in systems if service.kind == "service")
+        nodes = list(_write_side(flow, side, chart))
+        if nodes:
             yield f'    subgraph {side.capitalize()}Side["{chart.text(side.capitalize() + " — " + names)}"]'
-            yield from inside
+            yield from nodes
             yield "    end"
             yield ""
         if side == "consumer":
-            yield from _middle(whole, chart)
-    yield from _edges(whole, chart)
+            yield from _write_middle(flow, chart)
+    yield from _write_edges(flow, chart)
 
 
-def _side(whole: Flow, side: Side, chart: Mermaid) -> Iterator[str]:
-    for service in whole.side(side):
-        yield f"        {chart.node('service ' + service.key, service.title)}"
-    for call in _guarded(whole):
+def _write_side(flow: Flow, side: Side, chart: Mermaid) -> Iterator[str]:
+    for service in flow.list_services(side):
+        yield f"        {chart.write_node('service ' + service.key, service.title)}"
+    for call in _iter_contract_sides(flow):
         if call[1] == side:
             name, contract = call[0], call[2]
-            if facts := breaker_lines(contract.policy.circuit_breaker):
-                yield f"        {chart.node('breaker ' + name, 'Circuit Breaker', *facts)}"
-            if facts := retry_lines(contract.policy.retry):
-                yield f"        {chart.node('retry ' + name, 'Retry Handler', *facts)}"
-    if side == "provider" and whole.store:
-        yield f"        {chart.node('store', whole.store, shape=('[(', ')]'))}"
+            if facts := summarize_breaker(contract.policy.circuit_breaker):
+                yield f"        {chart.write_node('breaker ' + name, 'Circuit Breaker', *facts)}"
+            if facts := summarize_retry(contract.policy.retry):
+                yield f"        {chart.write_node('retry ' + name, 'Retry Handler', *facts)}"
+    if side == "provider" and flow.store:
+        yield f"        {chart.write_node('store', flow.store, shape=('[(', ')]'))}"
 
 
-def _guarded(whole: Flow) -> Iterator[tuple[str, Side, Contract]]:
+def _iter_contract_sides(flow: Flow) -> Iterator[tuple[str, Side, Contract]]:
     """Yield every contract with the side that has its circuit breaker and retry handler."""
-    yield from ((each.name, each.caller.side, each.contract) for each in whole.calls)
-    for channel in whole.channels:
+    yield from ((call.name, call.caller.side, call.contract) for call in flow.calls)
+    for channel in flow.channels:
         for link in channel.links:
             if link.contract:
                 yield link.contract.name or "unnamed", link.service.side, link.contract
 
 
-def _middle(whole: Flow, chart: Mermaid) -> Iterator[str]:
-    passed = [each.through for each in whole.calls if each.through]
-    nodes = [chart.node(f"middle {each}", each.title, *each.details) for each in passed]
-    nodes += [chart.node("channel " + each.name, each.name, shape=("[[", "]]")) for each in whole.channels]
-    dead = [each.dead_letter for each in whole.channels if each.dead_letter]
-    nodes += [chart.node("dead " + each, "Dead Letter Queue", each) for each in dead]
+def _write_middle(flow: Flow, chart: Mermaid) -> Iterator[str]:
+    intermediaries = [call.through for call in flow.calls if call.through]
+    nodes = [chart.write_node(f"middle {middle}", middle.title, *middle.details) for middle in intermediaries]
+    nodes += [
+        chart.write_node("channel " + channel.name, channel.name, shape=("[[", "]]")) for channel in flow.channels
+    ]
+    dead_letters = [channel.dead_letter for channel in flow.channels if channel.dead_letter]
+    nodes += [chart.write_node("dead " + name, "Dead Letter Queue", name) for name in dead_letters]
     if nodes:
         yield '    subgraph Integration["Integration Layer"]'
-        yield from (f"        {each}" for each in dict.fromkeys(nodes))
+        yield from (f"        {node}" for node in dict.fromkeys(nodes))
         yield "    end"
         yield ""
 
 
-def _edges(whole: Flow, chart: Mermaid) -> Iterator[str]:
+def _write_edges(flow: Flow, chart: Mermaid) -> Iterator[str]:
     lines: list[str] = []
-    for call in whole.calls:
-        lines += _call(call, chart)
-    for channel in whole.channels:
-        lines += _channel(channel, chart, whole.alert)
-    if whole.store:
-        lines += [f"    {chart.id('service ' + each.key)} --> {chart.id('store')}" for each in whole.store_of]
+    for call in flow.calls:
+        lines += _write_call(call, chart)
+    for channel in flow.channels:
+        lines += _write_channel(channel, chart, flow.alert)
+    if flow.store:
+        lines += [f"    {chart.id('service ' + service.key)} --> {chart.id('store')}" for service in flow.store_users]
     yield from dict.fromkeys(lines)
 
 
-def _call(call: Call, chart: Mermaid) -> Iterator[str]:
+def _write_call(call: Call, chart: Mermaid) -> Iterator[str]:
     label = f'|"{chart.text(call.name + " " + call.protocol)}"|'
-    chain = ["service " + call.caller.key, *_policies(call.name, call.contract, chart)]
-    ids = [chart.id(each) for each in chain]
+    chain = ["service " + call.caller.key, *_list_policy_nodes(call.name, call.contract, chart)]
+    ids = [chart.id(key) for key in chain]
     yield from (f"    {a} --> {b}" for a, b in itertools.pairwise(ids))
     callee = chart.id("service " + call.callee.key)
     if not call.through:
@@ -120,17 +122,17 @@ def _call(call: Call, chart: Mermaid) -> Iterator[str]:
     yield f"    {callee} -->|Write| {middle}" if call.is_handed_over else f"    {middle} --> {callee}"
 
 
-def _policies(name: str, contract: Contract, chart: Mermaid) -> list[str]:
-    return [each for each in (f"breaker {name}", f"retry {name}") if chart.knows(each)]
+def _list_policy_nodes(name: str, contract: Contract, chart: Mermaid) -> list[str]:
+    return [key for key in (f"breaker {name}", f"retry {name}") if chart.knows(key)]
 
 
-def _channel(channel: Channel, chart: Mermaid, alert: str | None) -> Iterator[str]:
+def _write_channel(channel: Channel, chart: Mermaid, alert: str | None) -> Iterator[str]:
     queue = chart.id("channel " + channel.name)
-    for link in sorted(channel.links, key=lambda each: not each.publishes):
+    for link in sorted(channel.links, key=lambda link: not link.publishes):
         service = chart.id("service " + link.service.key)
         yield f"    {service} -->|Publish| {queue}" if link.publishes else f"    {queue} -->|Consume| {service}"
     if channel.dead_letter:
-        dead = chart.id("dead " + channel.dead_letter)
-        yield f"    {queue} -->|Failed| {dead}"
+        dead_letter_id = chart.id("dead " + channel.dead_letter)
+        yield f"    {queue} -->|Failed| {dead_letter_id}"
         if alert:
-            yield f"    {dead} -->|Alert| {chart.node('alert', alert)}"
+            yield f"    {dead_letter_id} -->|Alert| {chart.write_node('alert', alert)}"

@@ -8,47 +8,51 @@ from typing import Any
 from ..definitions.paths import PARAMETER
 from ..record import DesignRecord, labels
 from ..record.contracts import Authentication, Contract, Operation
-from .base import CannotExport, identifier
+from .base import CannotExport, to_identifier
 from .markdown import Cover
-from .plain import as_yaml, stated
-from .schemas import Schemas, parsed
+from .plain import as_yaml, non_empty
+from .schemas import Schemas, parse_json
 
 IGNORED_HEADERS = ("accept", "authorization", "content-type")
 """OpenAPI doesn't allow these as parameters."""
 
 
-def openapi(record: DesignRecord, cover: Cover) -> str:
+def write_openapi(record: DesignRecord, cover: Cover) -> str:
     """Return one description. If there are several contracts, each operation has its own tag, servers and security."""
-    contracts = [each for each in record.contracts if each.protocol == "rest"]
+    contracts = [contract for contract in record.contracts if contract.protocol == "rest"]
     if not contracts:
         return ""
     paths, schemes, is_alone = _Paths(), dict[str, Any](), len(contracts) == 1
     for contract in contracts:
-        access = _access(contract, schemes)
-        paths.add(contract, {} if is_alone else {"tags": [identifier(contract.name)], **access})
+        access = _build_access(contract, schemes)
+        paths.add(contract, {} if is_alone else {"tags": [to_identifier(contract.name)], **access})
     title = (is_alone and contracts[0].name) or cover.name
-    info = stated(title=title, version=cover.version, description=record.overview.purpose)
-    components = stated(components=stated(securitySchemes=schemes, schemas=paths.schemas.by_name))
+    info = non_empty(title=title, version=cover.version, description=record.overview.purpose)
+    components = non_empty(components=non_empty(securitySchemes=schemes, schemas=paths.schemas.by_name))
     return as_yaml(
         {"openapi": "3.1.0", "info": info, **(access if is_alone else {}), "paths": paths.items, **components}
     )
 
 
-def _access(contract: Contract, schemes: dict[str, Any]) -> dict[str, Any]:
+def _build_access(contract: Contract, schemes: dict[str, Any]) -> dict[str, Any]:
     """Return the servers and the security requirement, and add its scheme to `schemes`."""
-    made = stated(
-        servers=[stated(url=each.url, description=each.environment) for each in contract.base_urls if each.url]
+    access = non_empty(
+        servers=[
+            non_empty(url=base_url.url, description=base_url.environment)
+            for base_url in contract.base_urls
+            if base_url.url
+        ]
     )
-    if scheme := _scheme(contract.authentication):
-        name = identifier(contract.name, schemes)
+    if scheme := _build_scheme(contract.authentication):
+        name = to_identifier(contract.name, schemes)
         schemes[name] = scheme
-        made["security"] = [{name: list(contract.authentication.scopes)}]
+        access["security"] = [{name: list(contract.authentication.scopes)}]
     elif contract.authentication.type == "none":
-        made["security"] = []
-    return made
+        access["security"] = []
+    return access
 
 
-def _scheme(authentication: Authentication) -> dict[str, Any]:
+def _build_scheme(authentication: Authentication) -> dict[str, Any]:
     match authentication.type:
         case "oauth2_client_credentials" if authentication.token_endpoint:
             flow = {"tokenUrl": authentication.token_endpoint, "scopes": dict.fromkeys(authentication.scopes, "")}
@@ -71,7 +75,7 @@ class _Paths:
         self._names: set[str] = set()
 
     def add(self, contract: Contract, shared: dict[str, Any]) -> None:
-        errors = _errors(contract)
+        errors = _build_error_responses(contract)
         for operation in contract.operations:
             if not (operation.method and operation.path):
                 continue
@@ -80,64 +84,69 @@ class _Paths:
             if operation.method.lower() in item:
                 fix = "Export one contract with ?contract=." if shared else "Merge the two operations."
                 raise CannotExport(f"OpenAPI can't describe {operation.method} {path} twice.", fix)
-            item[operation.method.lower()] = self._operation(contract, operation, errors) | shared
+            item[operation.method.lower()] = self._build_operation(contract, operation, errors) | shared
 
-    def _operation(self, contract: Contract, operation: Operation, errors: dict[str, Any]) -> dict[str, Any]:
+    def _build_operation(self, contract: Contract, operation: Operation, errors: dict[str, Any]) -> dict[str, Any]:
         is_free = operation.name not in self._names
-        name = (is_free and operation.name) or identifier(operation.name or operation.path, self._names)
+        name = (is_free and operation.name) or to_identifier(operation.name or operation.path, self._names)
         self._names.add(name)
         responses = {
-            str(each.status): {
-                "description": reasons.get(each.status, ""),
-                **self._content(each.body_schema, each.body_example, f"{name}.{each.status}"),
+            str(response.status): {
+                "description": reasons.get(response.status, ""),
+                **self._build_content(response.body_schema, response.body_example, f"{name}.{response.status}"),
             }
-            for each in operation.responses
-            if each.status
+            for response in operation.responses
+            if response.status
         }
         parameters: dict[tuple[str, str], dict[str, Any]] = {}
-        for each in _parameters(contract, operation):
-            parameters.setdefault((each["in"], each["name"].lower() if each["in"] == "header" else each["name"]), each)
-        return stated(
+        for parameter in _iter_parameters(contract, operation):
+            parameters.setdefault(
+                (parameter["in"], parameter["name"].lower() if parameter["in"] == "header" else parameter["name"]),
+                parameter,
+            )
+        return non_empty(
             operationId=operation.name and name,
             summary=operation.summary,
             parameters=list(parameters.values()),
-            requestBody=self._content(operation.request_schema, operation.request_example, f"{name}.request"),
+            requestBody=self._build_content(operation.request_schema, operation.request_example, f"{name}.request"),
             responses=dict(sorted((errors | responses).items())),
         )
 
-    def _content(self, schema: str | None, example: str | None, name: str) -> dict[str, Any]:
-        media = stated(schema=schema and self.schemas.reference(schema, name))
+    def _build_content(self, schema: str | None, example: str | None, name: str) -> dict[str, Any]:
+        media = non_empty(schema=schema and self.schemas.reference(schema, name))
         if example:
-            media["example"] = parsed(example, name)
+            media["example"] = parse_json(example, name)
         return {"content": {"application/json": media}} if media else {}
 
 
-def _parameters(contract: Contract, operation: Operation) -> Iterator[dict[str, Any]]:
+def _iter_parameters(contract: Contract, operation: Operation) -> Iterator[dict[str, Any]]:
     """A record has no types for parameters, so their schemas allow any value."""
     path, _, query = (operation.path or "").partition("?")
     for name in PARAMETER.findall(path):
         yield {"name": name, "in": "path", "required": True, "schema": {}}
-    for name, _, value in (each.partition("=") for each in query.split("&")):
+    for name, _, value in (pair.partition("=") for pair in query.split("&")):
         if name:
-            yield {"name": name, "in": "query", "schema": {}, **stated(example=None if "{" in value else value)}
+            yield {"name": name, "in": "query", "schema": {}, **non_empty(example=None if "{" in value else value)}
     for header in operation.headers:
         if header.name and header.name.lower() not in IGNORED_HEADERS:
-            details = stated(description=header.value, required=header.required)
+            details = non_empty(description=header.value, required=header.required)
             yield {"name": header.name, "in": "header", **details, "schema": {}}
     if contract.idempotency_header and operation.method in ("POST", "PATCH"):
         yield {"name": contract.idempotency_header, "in": "header", "schema": {}}
 
 
-def _errors(contract: Contract) -> dict[str, Any]:
+def _build_error_responses(contract: Contract) -> dict[str, Any]:
     """Return the error table as responses. OpenAPI only has ranges of a hundred, so others are listed."""
-    found: dict[str, Any] = {}
+    responses: dict[str, Any] = {}
     for row in contract.errors:
         covered = [status for status in range(100, 600) if row.covers(status)]
         hundreds = [first for first in range(100, 600, 100) if row.covers(first) and row.covers(first + 99)]
         single = [
-            each for each in covered if each // 100 * 100 not in hundreds and contract.find_error_row(each) is row
+            status
+            for status in covered
+            if status // 100 * 100 not in hundreds and contract.find_error_row(status) is row
         ]
-        words = filter(None, (row.code, row.action and labels.format_choice(row.action), row.notes))
-        response = {"description": ". ".join(words)}
-        found |= dict.fromkeys([*(f"{first // 100}XX" for first in hundreds), *map(str, single)], response)
-    return found
+        parts = filter(None, (row.code, row.action and labels.format_choice(row.action), row.notes))
+        response = {"description": ". ".join(parts)}
+        responses |= dict.fromkeys([*(f"{first // 100}XX" for first in hundreds), *map(str, single)], response)
+    return responses

@@ -12,7 +12,7 @@ from ..record.contracts import Operation, Response
 from ..record.events import Event
 from ..record.testing import Pact
 
-__all__ = ["PactFile", "pacts", "titles"]
+__all__ = ["PactFile", "build_pacts", "list_titles"]
 
 JSON = "application/json"
 CLOUD_EVENT = "application/cloudevents+json"
@@ -43,71 +43,71 @@ class PactFile:
         )
 
 
-def pacts(record: DesignRecord) -> list[PactFile]:
+def build_pacts(record: DesignRecord) -> list[PactFile]:
     """Return one file for each pair of systems. Operations without a successful response are left out."""
-    found: dict[tuple[str, str], PactFile] = {}
-    names = _names(record)
-    for consumer, provider, interaction in _interactions(record):
-        made = PactFile(names.get(consumer, consumer), names.get(provider, provider), (consumer, provider))
-        found.setdefault(made.systems, made).interactions.append(interaction)
-    return list(found.values())
+    by_systems: dict[tuple[str, str], PactFile] = {}
+    names = _get_broker_names(record)
+    for consumer, provider, interaction in _iter_interactions(record):
+        pact_file = PactFile(names.get(consumer, consumer), names.get(provider, provider), (consumer, provider))
+        by_systems.setdefault(pact_file.systems, pact_file).interactions.append(interaction)
+    return list(by_systems.values())
 
 
-def titles(record: DesignRecord) -> list[str]:
+def list_titles(record: DesignRecord) -> list[str]:
     """Return the titles of the files, if the record says that contracts are tested with Pact."""
-    return [each.title for each in pacts(record)] if record.testing.pact != Pact() else []
+    return [pact_file.title for pact_file in build_pacts(record)] if record.testing.pact != Pact() else []
 
 
-def _names(record: DesignRecord) -> dict[str, str]:
+def _get_broker_names(record: DesignRecord) -> dict[str, str]:
     """Return the names that the record states for the systems of the first contract, or else of the first event."""
-    called = [(each.consumer, each.provider) for each in record.contracts]
-    heard = [(consumer, each.published_by) for each in record.events for consumer in each.consumed_by]
-    consumer, provider = next((pair for pair in (*called, *heard) if all(pair)), (None, None))
-    stated = record.testing.pact
-    return {slug: name for slug, name in ((consumer, stated.consumer), (provider, stated.provider)) if slug and name}
+    contract_pairs = [(contract.consumer, contract.provider) for contract in record.contracts]
+    event_pairs = [(consumer, event.published_by) for event in record.events for consumer in event.consumed_by]
+    consumer, provider = next((pair for pair in (*contract_pairs, *event_pairs) if all(pair)), (None, None))
+    pact = record.testing.pact
+    return {slug: name for slug, name in ((consumer, pact.consumer), (provider, pact.provider)) if slug and name}
 
 
-def _interactions(record: DesignRecord) -> Iterator[tuple[str, str, dict[str, Any]]]:
+def _iter_interactions(record: DesignRecord) -> Iterator[tuple[str, str, dict[str, Any]]]:
     for contract in record.contracts:
         if contract.protocol == "rest" and contract.consumer and contract.provider:
             for operation in contract.operations:
-                if made := _request(operation):
-                    yield contract.consumer, contract.provider, made
+                if interaction := _build_http_interaction(operation):
+                    yield contract.consumer, contract.provider, interaction
     for event in record.events:
-        if event.published_by and (made := _message(event)):
+        if event.published_by and (interaction := _build_message_interaction(event)):
             for consumer in event.consumed_by:
-                yield consumer, event.published_by, made
+                yield consumer, event.published_by, interaction
 
 
-def _request(operation: Operation) -> dict[str, Any] | None:
-    response = next((each for each in operation.responses if each.status), None)
+def _build_http_interaction(operation: Operation) -> dict[str, Any] | None:
+    response = next((candidate for candidate in operation.responses if candidate.status), None)
     if not (operation.method and operation.path and response):
         return None
-    example = _loaded(response.body_example)
+    example = _load_json(response.body_example)
     path, _, query = operation.path.partition("?")
-    request: dict[str, Any] = {"method": operation.method, "path": _filled(path, example)}
+    request: dict[str, Any] = {"method": operation.method, "path": _fill_path(path, example)}
     if query and "{" not in query:
-        request["query"] = {name: [value] for name, _, value in (each.partition("=") for each in query.split("&"))}
+        request["query"] = {name: [value] for name, _, value in (pair.partition("=") for pair in query.split("&"))}
     if paths.PARAMETER.search(path):
         rule = {"combine": "AND", "matchers": [{"match": "regex", "regex": f"^{paths.to_regex(path)}$"}]}
         request["matchingRules"] = {"path": rule}
-    if (body := _loaded(operation.request_example)) is not None:
-        request |= _body(body, JSON)
+    if (body := _load_json(operation.request_example)) is not None:
+        request |= _build_body(body, JSON)
     return {
         "type": "Synchronous/HTTP",
         "description": f"{operation.name or operation.path}: {operation.summary or response.status}",
         "request": request,
-        "response": _response(response, example),
+        "response": _build_response(response, example),
     }
 
 
-def _response(response: Response, example: Any) -> dict[str, Any]:
-    body = {} if example is None else _body(example, JSON) | {"matchingRules": {"body": BY_TYPE}}
+def _build_response(response: Response, example: Any) -> dict[str, Any]:
+    body = {} if example is None else _build_body(example, JSON) | {"matchingRules": {"body": BY_TYPE}}
     return {"status": response.status, **body}
 
 
-def _message(event: Event) -> dict[str, Any] | None:
-    example = _loaded(event.example)
+def _build_message_interaction(event: Event) -> dict[str, Any] | None:
+    example = _load_json(event.example)
     if example is None:
         return None
     return {
@@ -119,24 +119,24 @@ def _message(event: Event) -> dict[str, Any] | None:
     }
 
 
-def _body(content: Any, media_type: str) -> dict[str, Any]:
+def _build_body(content: Any, media_type: str) -> dict[str, Any]:
     return {
         "headers": {"Content-Type": [media_type]},
         "body": {"content": content, "contentType": media_type, "encoded": False},
     }
 
 
-def _filled(path: str, example: Any) -> str:
+def _fill_path(path: str, example: Any) -> str:
     """Replace each parameter by the example's value of that name, or else by the name itself."""
-    known = example if isinstance(example, dict) else {}
+    values = example if isinstance(example, dict) else {}
 
-    def value(found: re.Match[str]) -> str:
-        return re.sub(r"[^A-Za-z0-9_.~-]", "-", str(known.get(found[1], found[1]))) or found[1]
+    def substitute(match: re.Match[str]) -> str:
+        return re.sub(r"[^A-Za-z0-9_.~-]", "-", str(values.get(match[1], match[1]))) or match[1]
 
-    return paths.PARAMETER.sub(value, path)
+    return paths.PARAMETER.sub(substitute, path)
 
 
-def _loaded(text: str | None) -> Any:
+def _load_json(text: str | None) -> Any:
     try:
         return json.loads(text) if text else None
     except (ValueError, RecursionError):

@@ -9,50 +9,50 @@ from markdown_it.token import Token
 
 from ..record import DesignRecord
 from ..record.documents import hash_content
-from .glyphs import xml
-from .markdown import Cover, markdown
-from .saga import saga_svg
-from .topology import topology_svg
+from .glyphs import escape_xml
+from .markdown import Cover, write_markdown
+from .saga import render_saga_svg
+from .topology import render_topology_svg
 
-__all__ = ["CSS", "diagrams", "paper", "paper_rules", "parser"]
+__all__ = ["CSS", "build_page_css", "get_parser", "render_diagrams", "write_html"]
 
 CSS = Path(__file__).parent / "css"
 POLICY = "default-src 'none'; style-src 'unsafe-inline'; base-uri 'none'; form-action 'none'"
 
 
-def paper(record: DesignRecord, cover: Cover) -> str:
+def write_html(record: DesignRecord, cover: Cover) -> str:
     """Return the whole document, with the text of the Markdown export and SVG diagrams."""
-    seal = hash_content(record)
+    record_hash = hash_content(record)
     title = f"{cover.name} {cover.version}"
-    tokens = parser().parse(markdown(record, cover))
-    outline = _outline(tokens)
-    _draw(tokens, diagrams(record))
-    body = str(parser().renderer.render(tokens, parser().options, {}))
+    tokens = get_parser().parse(write_markdown(record, cover))
+    outline = _build_outline(tokens)
+    _insert_diagrams(tokens, render_diagrams(record))
+    body = str(get_parser().renderer.render(tokens, get_parser().options, {}))
     body = body.replace("<table>", '<div class="table" tabindex="0"><table>').replace("</table>", "</table></div>")
     first = body.index("<h2")
-    style = _style() + paper_rules(cover.name, f"Version {cover.version} · {cover.status}", seal)
+    style = _load_style() + build_page_css(cover.name, f"Version {cover.version} · {cover.status}", record_hash)
     return (
         f'<!doctype html>\n<html lang="en">\n<head>\n<meta charset="utf-8">\n'
         f'<meta http-equiv="Content-Security-Policy" content="{POLICY}">\n'
         f'<meta name="viewport" content="width=device-width, initial-scale=1">\n'
-        f"<title>{xml(title)}</title>\n<style>\n{style}</style>\n</head>\n<body>\n<main>\n"
-        f'{body[:first]}<p class="seal">Content hash of this version: {seal}</p>\n{outline}{body[first:]}'
+        f"<title>{escape_xml(title)}</title>\n<style>\n{style}</style>\n</head>\n<body>\n<main>\n"
+        f'{body[:first]}<p class="seal">Content hash of this version: {record_hash}</p>\n{outline}{body[first:]}'
         f"</main>\n</body>\n</html>\n"
     )
 
 
-def diagrams(record: DesignRecord) -> dict[str, str]:
+def render_diagrams(record: DesignRecord) -> dict[str, str]:
     """Return the SVG diagrams by the number of their section."""
-    return {"2": topology_svg(record), "5.2": saga_svg(record)}
+    return {"2": render_topology_svg(record), "5.2": render_saga_svg(record)}
 
 
-def paper_rules(name: str, version: str, seal: str) -> str:
+def build_page_css(name: str, version: str, record_hash: str) -> str:
     """Return CSS for the margins of printed pages, with the name, the version, the hash and the page number."""
     return (
         "@page {\n  margin: 20mm 16mm 18mm;\n"
-        f"  @top-left {{ {_FACE} content: {_quoted(name)}; }}\n"
-        f"  @top-right {{ {_FACE} content: {_quoted(version)}; }}\n"
-        f"  @bottom-left {{ {_FACE} font-size: 6.5pt; content: {_quoted('sha256 ' + seal)}; }}\n"
+        f"  @top-left {{ {_FACE} content: {_quote_css(name)}; }}\n"
+        f"  @top-right {{ {_FACE} content: {_quote_css(version)}; }}\n"
+        f"  @bottom-left {{ {_FACE} font-size: 6.5pt; content: {_quote_css('sha256 ' + record_hash)}; }}\n"
         f'  @bottom-right {{ {_FACE} content: counter(page) " of " counter(pages); }}\n'
         "}\n@page :first { @top-left { content: none; } @top-right { content: none; } }\n"
     )
@@ -61,49 +61,49 @@ def paper_rules(name: str, version: str, seal: str) -> str:
 _FACE = "font: 8pt system-ui, sans-serif; color: #4a515a; white-space: nowrap;"
 
 
-def _quoted(text: str) -> str:
+def _quote_css(text: str) -> str:
     """Return text as a CSS string, with all characters escaped that could end the string."""
-    return '"' + re.sub(r"[^A-Za-z0-9 .·-]", lambda found: f"\\{ord(found[0]):x} ", text) + '"'
+    return '"' + re.sub(r"[^A-Za-z0-9 .·-]", lambda match: f"\\{ord(match[0]):x} ", text) + '"'
 
 
 @cache
-def _style() -> str:
+def _load_style() -> str:
     return (CSS / "paper.css").read_text() + (CSS / "diagrams.css").read_text()
 
 
 @cache
-def parser() -> MarkdownIt:
+def get_parser() -> MarkdownIt:
     # The exporter escapes everything except its own <br> elements, so text cannot become markup. Tests verify this.
     return MarkdownIt("commonmark", {"html": True}).enable(["table", "strikethrough"])
 
 
-def _outline(tokens: list[Token]) -> str:
+def _build_outline(tokens: list[Token]) -> str:
     """Return a list of the headings down to the third level, and give each heading an id for links."""
     items: list[str] = []
     depth = 0
-    for place, token in enumerate(tokens):
+    for index, token in enumerate(tokens):
         level = int(token.tag[1]) if token.type == "heading_open" else 0
         if level not in (2, 3):
             continue
-        token.attrSet("id", f"h{place}")
+        token.attrSet("id", f"h{index}")
         if level == 3 and depth != 3:
             items.append("<ol>")
         elif level == 2 and depth == 3:
             items.append("</ol>")
         depth = level
-        words = "".join(each.content for each in tokens[place + 1].children or ())
-        items.append(f'<li><a href="#h{place}">{xml(words)}</a>')
+        title = "".join(child.content for child in tokens[index + 1].children or ())
+        items.append(f'<li><a href="#h{index}">{escape_xml(title)}</a>')
     ending = "</ol>" if depth == 3 else ""
     return f'<nav aria-label="Contents"><ol>{"".join(items)}{ending}</ol></nav>\n'
 
 
-def _draw(tokens: list[Token], pictures: dict[str, str]) -> None:
+def _insert_diagrams(tokens: list[Token], pictures: dict[str, str]) -> None:
     """Replace the Mermaid text in the document with SVG diagrams, and keep captions together with their content."""
     number = ""
-    for place, token in enumerate(tokens):
+    for index, token in enumerate(tokens):
         if token.type == "heading_open":
-            number = tokens[place + 1].content.split(" ")[0].rstrip(".")
+            number = tokens[index + 1].content.split(" ")[0].rstrip(".")
         elif token.type == "fence" and token.info == "mermaid":
             token.type, token.content = "html_block", f'<div class="diagram" tabindex="0">{pictures[number]}</div>\n'
-        elif token.type == "paragraph_open" and tokens[place + 1].content.endswith(":**"):
+        elif token.type == "paragraph_open" and tokens[index + 1].content.endswith(":**"):
             token.attrSet("class", "caption")

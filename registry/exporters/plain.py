@@ -10,18 +10,18 @@ from ..record import DesignRecord
 from ..record.characters import escape_hidden, is_plain
 from ..record.documents import dump
 
-__all__ = ["as_json", "as_yaml", "json_text", "stated", "yaml_text"]
+__all__ = ["as_json", "as_yaml", "non_empty", "write_json", "write_yaml"]
 
 _LIKE_A_NUMBER = re.compile(r"[-+.]?\d")
 _ODD_BREAK = re.compile("[\r\x85\u2028\u2029\ufeff]")
 
 
-def json_text(record: DesignRecord) -> str:
+def write_json(record: DesignRecord) -> str:
     """Return the record as JSON, indented by two spaces and ending with a newline."""
     return as_json(dump(record))
 
 
-def yaml_text(record: DesignRecord) -> str:
+def write_yaml(record: DesignRecord) -> str:
     """Return the record as YAML, with longer texts as blocks."""
     return as_yaml(dump(record))
 
@@ -34,7 +34,7 @@ def as_yaml(value: Any) -> str:
     return escape_hidden(yaml.dump(value, Dumper=_Dumper, sort_keys=False, allow_unicode=True, width=120))
 
 
-def stated(**fields: Any) -> dict[str, Any]:
+def non_empty(**fields: Any) -> dict[str, Any]:
     """Return the fields that have a value."""
     return {name: value for name, value in fields.items() if value not in (None, "", [], {})}
 
@@ -46,11 +46,11 @@ class _Dumper(yaml.SafeDumper):
         return True
 
 
-def _text(dumper: _Dumper, text: str) -> yaml.ScalarNode:
+def _represent_text(dumper: _Dumper, text: str) -> yaml.ScalarNode:
     # Unless they are escaped, YAML folds the line breaks of other scripts, and invisible characters stay hidden.
     odd, number = _ODD_BREAK.search(text) or not is_plain(text), _LIKE_A_NUMBER.match(text)
     style = '"' if odd else "|" if "\n" in text else "'" if number else None
     return dumper.represent_scalar("tag:yaml.org,2002:str", text, style=style)
 
 
-_Dumper.add_representer(str, _text)
+_Dumper.add_representer(str, _represent_text)

@@ -7,16 +7,16 @@ from typing import Literal
 
 from ..record import DesignRecord
 from ..record.saga import Saga, SagaStep
-from .glyphs import Text, number
-from .grid import Edge, Point, picture
+from .glyphs import Text, format_coord
+from .grid import Edge, Point, render_svg
 from .mermaid import Mermaid
 
-__all__ = ["saga_mermaid", "saga_svg"]
+__all__ = ["render_saga_svg", "write_saga_mermaid"]
 
 MARGIN, HEAD, NOTE = 8.0, 38.0, 28.0
 MIN_WIDTH, MAX_WIDTH, LOOP = 160.0, 320.0, 34.0
-NAME_MOST, LOOP_ROOM = 200.0, 200.0
-NOTHING = ("", "none", "none needed", "nothing")
+MAX_NAME_WIDTH, LOOP_ROOM = 200.0, 200.0
+NO_COMPENSATION = ("", "none", "none needed", "nothing")
 
 
 @dataclass(frozen=True, slots=True)
@@ -35,136 +35,140 @@ class Message:
         return {"done": 28.0, "failed": 28.0, "note": 50.0}.get(self.kind, 54.0 if self.detail else 40.0)
 
     @property
-    def wants(self) -> float:
+    def preferred_width(self) -> float:
         """The preferred width of the text along the arrow."""
         return max(Text(f"10. {self.text}", "", 12, bold=True).width, Text(self.detail, "", 11).width)
 
 
-def saga_svg(record: DesignRecord) -> str:
+def render_saga_svg(record: DesignRecord) -> str:
     """Return the sequence as SVG, or an empty string if the record has no saga."""
-    return _svg(record.saga) if record.saga.steps else ""
+    return _render_svg(record.saga) if record.saga.steps else ""
 
 
-def saga_mermaid(record: DesignRecord) -> str:
+def write_saga_mermaid(record: DesignRecord) -> str:
     """Return the sequence as Mermaid text in the template's format, or an empty string if the record has no saga."""
-    return "\n".join(_mermaid(record.saga)) + "\n" if record.saga.steps else ""
+    return "\n".join(_write_mermaid(record.saga)) + "\n" if record.saga.steps else ""
 
 
-def _participants(saga: Saga) -> list[str]:
-    return list(dict.fromkeys([_orchestrator(saga), *(_service(each, saga) for each in saga.steps)]))
+def _list_participants(saga: Saga) -> list[str]:
+    return list(dict.fromkeys([_get_orchestrator(saga), *(_get_service(step, saga) for step in saga.steps)]))
 
 
-def _orchestrator(saga: Saga) -> str:
+def _get_orchestrator(saga: Saga) -> str:
     return saga.orchestrator or "orchestrator"
 
 
-def _service(step: SagaStep, saga: Saga) -> str:
-    return step.service or _orchestrator(saga)
+def _get_service(step: SagaStep, saga: Saga) -> str:
+    return step.service or _get_orchestrator(saga)
 
 
 def _needs_undoing(step: SagaStep) -> bool:
-    return (step.compensation or "").strip().lower().rstrip(".") not in NOTHING
+    return (step.compensation or "").strip().lower().rstrip(".") not in NO_COMPENSATION
 
 
-def _messages(saga: Saga) -> Iterator[Message]:
-    leader = _orchestrator(saga)
+def _iter_messages(saga: Saga) -> Iterator[Message]:
+    leader = _get_orchestrator(saga)
     for step in saga.steps:
-        service, last = _service(step, saga), step is saga.steps[-1]
+        service, last = _get_service(step, saga), step is saga.steps[-1]
         yield Message(leader, service, step.name or "step", step.action or "")
         if service != leader:
             yield Message(service, leader, "fails" if last else "done", kind="failed" if last else "done")
-    undone = [each for each in reversed(saga.steps[:-1]) if _needs_undoing(each)]
+    undone = [earlier_step for earlier_step in reversed(saga.steps[:-1]) if _needs_undoing(earlier_step)]
     if undone:
         yield Message(leader, leader, "If it fails, what was done is undone in reverse order", kind="note")
     for step in undone:
-        service = _service(step, saga)
+        service = _get_service(step, saga)
         yield Message(leader, service, f"Undo: {step.name or 'step'}", step.compensation or "", kind="undo")
         if service != leader:
             yield Message(service, leader, "undone", kind="done")
 
 
-def _svg(saga: Saga) -> str:
-    names, messages = _participants(saga), list(_messages(saga))
-    places = _places(names, messages)
-    heads = [_head(each) for each in names]
+def _render_svg(saga: Saga) -> str:
+    names, messages = _list_participants(saga), list(_iter_messages(saga))
+    places = _place_lifelines(names, messages)
+    heads = [_build_head(name) for name in names]
     top = MARGIN + HEAD + 18
-    height = top + sum(each.height for each in messages) + 14
+    height = top + sum(message.height for message in messages) + 14
     left, right = min(places.values()), max(places.values())
-    widest = max(map(_half, heads)) * 2
-    width = right + max(widest / 2, LOOP + LOOP_ROOM if _loops(messages, names[-1]) else 0.0) + MARGIN
-    parts = [svg for name, text in zip(names, heads, strict=True) for svg in _lifeline(places[name], text, height)]
+    widest = max(map(_measure_half_width, heads)) * 2
+    width = right + max(widest / 2, LOOP + LOOP_ROOM if _has_loop(messages, names[-1]) else 0.0) + MARGIN
+    parts = [
+        svg for name, text in zip(names, heads, strict=True) for svg in _render_lifeline(places[name], text, height)
+    ]
     y = top
-    for count, message in _numbered(messages):
-        parts += _drawn(message, count, y, places, (left, right))
+    for count, message in _number_messages(messages):
+        parts += _render_message(message, count, y, places, (left, right))
         y += message.height
-    return picture("saga", (width, height + MARGIN), f"Saga led by {names[0]}", _sentences(saga), "".join(parts))
+    return render_svg("saga", (width, height + MARGIN), f"Saga led by {names[0]}", _describe_saga(saga), "".join(parts))
 
 
-def _head(name: str) -> Text:
+def _build_head(name: str) -> Text:
     return Text(name, "topo-name", 13, bold=True)
 
 
-def _half(head: Text) -> float:
+def _measure_half_width(head: Text) -> float:
     """Return half the width of a participant's box."""
-    return min(head.width, NAME_MOST) / 2 + 14
+    return min(head.width, MAX_NAME_WIDTH) / 2 + 14
 
 
-def _loops(messages: list[Message], name: str) -> bool:
-    return any(each.sender == each.receiver == name and each.kind != "note" for each in messages)
+def _has_loop(messages: list[Message], name: str) -> bool:
+    return any(message.sender == message.receiver == name and message.kind != "note" for message in messages)
 
 
-def _places(names: list[str], messages: list[Message]) -> dict[str, float]:
+def _place_lifelines(names: list[str], messages: list[Message]) -> dict[str, float]:
     """Return the position of each lifeline. The first gap has to fit the texts, because all of them start there."""
-    x = MARGIN + max(70.0, _half(_head(names[0])))
+    x = MARGIN + max(70.0, _measure_half_width(_build_head(names[0])))
     places = {names[0]: x}
     for before, name in itertools.pairwise(names):
-        heads = _half(_head(before)) + _half(_head(name)) + 16
-        words = max(each.wants for each in messages) + 24 if before == names[0] else 0.0
-        x += max(heads, MIN_WIDTH, min(words, MAX_WIDTH))
+        heads = _measure_half_width(_build_head(before)) + _measure_half_width(_build_head(name)) + 16
+        text_width = max(message.preferred_width for message in messages) + 24 if before == names[0] else 0.0
+        x += max(heads, MIN_WIDTH, min(text_width, MAX_WIDTH))
         places[name] = x
     return places
 
 
-def _lifeline(x: float, name: Text, height: float) -> Iterator[str]:
-    half = _half(name)
-    box = f'x="{number(x - half)}" y="{number(MARGIN)}" width="{number(half * 2)}" height="{number(HEAD)}" rx="8"'
-    line = f'x1="{number(x)}" y1="{number(MARGIN + HEAD)}" x2="{number(x)}" y2="{number(height)}"'
+def _render_lifeline(x: float, name: Text, height: float) -> Iterator[str]:
+    half = _measure_half_width(name)
+    box = f'x="{format_coord(x - half)}" y="{format_coord(MARGIN)}" width="{format_coord(half * 2)}" height="{format_coord(HEAD)}" rx="8"'
+    line = (
+        f'x1="{format_coord(x)}" y1="{format_coord(MARGIN + HEAD)}" x2="{format_coord(x)}" y2="{format_coord(height)}"'
+    )
     yield f'<line class="saga-life" {line} stroke="currentColor"/>'
     yield f'<g class="topo-node is-service"><rect class="topo-shape" {box} fill="none" stroke="currentColor"/>'
-    yield name.at(x, MARGIN + HEAD / 2 + 4.5, NAME_MOST) + "</g>"
+    yield name.at(x, MARGIN + HEAD / 2 + 4.5, MAX_NAME_WIDTH) + "</g>"
 
 
-def _numbered(messages: list[Message]) -> Iterator[tuple[int, Message]]:
+def _number_messages(messages: list[Message]) -> Iterator[tuple[int, Message]]:
     count = 0
     for message in messages:
         count += message.kind in ("step", "undo")
         yield count, message
 
 
-def _drawn(message: Message, count: int, y: float, places: dict[str, float], ends: Point) -> Iterator[str]:
+def _render_message(message: Message, count: int, y: float, places: dict[str, float], ends: Point) -> Iterator[str]:
     line_y = y + message.height - 12
     start, end = places[message.sender], places[message.receiver]
     if message.kind == "note":
-        yield from _note(message, y, ends)
+        yield from _render_note(message, y, ends)
     elif message.sender == message.receiver:
-        yield from _loop(message, count, line_y, start, ends[1])
+        yield from _render_loop(message, count, line_y, start, ends[1])
     else:
         yield Edge(((start, line_y), (end, line_y)), f"is-{message.kind}").svg()
-        yield from _words(message, count, line_y, start, end)
+        yield from _render_labels(message, count, line_y, start, end)
 
 
-def _loop(message: Message, count: int, y: float, x: float, right: float) -> Iterator[str]:
+def _render_loop(message: Message, count: int, y: float, x: float, right: float) -> Iterator[str]:
     """Draw a step that the coordinator performs itself."""
     far, top, bottom = x + LOOP, y - 20, y - 2
     yield Edge(((x, top), (far, top), (far, bottom), (x, bottom)), f"is-{message.kind}").svg()
     room = max(right - far - 16, LOOP_ROOM - 8)
-    words = Text(f"{count}. {message.text}", "topo-label", 12, bold=True)
-    yield words.at(far + 8, y - (14 if message.detail else 7), room, "start")
+    label = Text(f"{count}. {message.text}", "topo-label", 12, bold=True)
+    yield label.at(far + 8, y - (14 if message.detail else 7), room, "start")
     if message.detail:
         yield Text(message.detail, "topo-label is-quiet", 11).at(far + 8, y, room, "start")
 
 
-def _words(message: Message, count: int, y: float, start: float, end: float) -> Iterator[str]:
+def _render_labels(message: Message, count: int, y: float, start: float, end: float) -> Iterator[str]:
     """Write the text at the start of the arrow, where it does not overlap other lifelines."""
     rightward = end > start
     x, anchor = (start + 10, "start") if rightward else (start - 10, "end")
@@ -178,39 +182,39 @@ def _words(message: Message, count: int, y: float, start: float, end: float) -> 
         yield Text(message.detail, "topo-label is-quiet", 11).at(x, y - 6, room, anchor)
 
 
-def _note(message: Message, y: float, ends: Point) -> Iterator[str]:
+def _render_note(message: Message, y: float, ends: Point) -> Iterator[str]:
     text = Text(message.text, "topo-label", 12, bold=True)
-    left = ends[0] - 30
+    x = ends[0] - 30
     width = max(ends[1] - ends[0] + 60, text.width + 24)
-    box = f'x="{number(left)}" y="{number(y + 12)}" width="{number(width)}" height="{number(NOTE)}" rx="6"'
+    box = f'x="{format_coord(x)}" y="{format_coord(y + 12)}" width="{format_coord(width)}" height="{format_coord(NOTE)}" rx="6"'
     yield f'<rect class="saga-note" {box} fill="none" stroke="currentColor"/>'
-    yield text.at(left + width / 2, y + 12 + NOTE / 2 + 4)
+    yield text.at(x + width / 2, y + 12 + NOTE / 2 + 4)
 
 
-def _sentences(saga: Saga) -> str:
-    named = (f"{each.name or 'step'} by {_service(each, saga)}" for each in saga.steps)
-    steps = "; ".join(f"{index}. {each}" for index, each in enumerate(named, 1))
-    undone = [each for each in reversed(saga.steps[:-1]) if _needs_undoing(each)]
-    back = "; ".join(f"{each.name or 'step'} by {each.compensation}" for each in undone)
-    return f"Steps: {steps}." + (f" Undone in reverse: {back}." if back else "")
+def _describe_saga(saga: Saga) -> str:
+    labels = (f"{step.name or 'step'} by {_get_service(step, saga)}" for step in saga.steps)
+    steps = "; ".join(f"{index}. {label}" for index, label in enumerate(labels, 1))
+    undone = [step for step in reversed(saga.steps[:-1]) if _needs_undoing(step)]
+    compensations = "; ".join(f"{step.name or 'step'} by {step.compensation}" for step in undone)
+    return f"Steps: {steps}." + (f" Undone in reverse: {compensations}." if compensations else "")
 
 
-def _mermaid(saga: Saga) -> Iterator[str]:
+def _write_mermaid(saga: Saga) -> Iterator[str]:
     chart = Mermaid()
     yield "sequenceDiagram"
     yield "    autonumber"
-    for number_, name in enumerate(_participants(saga)):
-        yield f"    participant {_id(number_)} as {chart.text(name)}"
-    ids = {name: _id(index) for index, name in enumerate(_participants(saga))}
+    for number_, name in enumerate(_list_participants(saga)):
+        yield f"    participant {_format_participant_id(number_)} as {chart.text(name)}"
+    ids = {name: _format_participant_id(index) for index, name in enumerate(_list_participants(saga))}
     yield ""
-    for message in _messages(saga):
+    for message in _iter_messages(saga):
         if message.kind == "note":
             yield f"    Note over {ids[message.sender]}: Compensating transactions (reverse order)"
             continue
         arrow = "-->>" if message.kind in ("done", "failed") else "->>"
-        words = ": ".join(chart.text(each) for each in (message.text, message.detail) if each)
-        yield f"    {ids[message.sender]}{arrow}{ids[message.receiver]}: {words}"
+        label = ": ".join(chart.text(text) for text in (message.text, message.detail) if text)
+        yield f"    {ids[message.sender]}{arrow}{ids[message.receiver]}: {label}"
 
 
-def _id(index: int) -> str:
+def _format_participant_id(index: int) -> str:
     return f"S{index}" if index else "O"

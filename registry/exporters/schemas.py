@@ -5,7 +5,7 @@ from typing import Any
 
 from ..definitions import schemas
 from ..record import DesignRecord
-from .base import CannotExport, identifier
+from .base import CannotExport, to_identifier
 from .markdown import Cover
 from .plain import as_json
 
@@ -14,12 +14,12 @@ DATA_KEYWORDS = ("example", "examples", "default", "enum", "const")
 NAMING_KEYWORDS = ("properties", "patternProperties", "dependentSchemas", "$defs", "definitions")
 
 
-def parsed(text: str, name: str) -> Any:
+def parse_json(text: str, name: str) -> Any:
     """Return the JSON in a field. Only drafts can have invalid JSON."""
-    found = schemas.read(text)
-    if found.problem:
-        raise CannotExport(f"The JSON of {name} is invalid: {found.problem}.", "Fix it in the editor.")
-    return found.value
+    parsed = schemas.read(text)
+    if parsed.problem:
+        raise CannotExport(f"The JSON of {name} is invalid: {parsed.problem}.", "Fix it in the editor.")
+    return parsed.value
 
 
 class Schemas:
@@ -37,52 +37,57 @@ class Schemas:
 
     def add(self, text: str, name: str) -> str:
         """Store a schema, and return the name that it got."""
-        schema, key, own_id = parsed(text, name), identifier(name, self.by_name), ""
+        schema, key, own_id = parse_json(text, name), to_identifier(name, self.by_name), ""
         if isinstance(schema, dict):
             own_id = str(schema.get("$id", ""))
-            schema = {keyword: each for keyword, each in schema.items() if keyword not in ("$id", "$schema")}
-        self.by_name[key] = self._moved(schema, f"{self._location}/{key}", own_id)
+            schema = {keyword: value for keyword, value in schema.items() if keyword not in ("$id", "$schema")}
+        self.by_name[key] = self._relocate(schema, f"{self._location}/{key}", own_id)
         return key
 
-    def _moved(self, schema: Any, to: str, own_id: str) -> Any:
+    def _relocate(self, schema: Any, location: str, own_id: str) -> Any:
         """Return a copy whose references to its own parts start at the new location."""
         if isinstance(schema, list):
-            return [self._moved(each, to, own_id) for each in schema]
+            return [self._relocate(element, location, own_id) for element in schema]
         if not isinstance(schema, dict) or "$id" in schema:
             return schema
-        made = dict(schema)
+        relocated = dict(schema)
         for keyword, value in schema.items():
             if keyword == "$ref" and isinstance(value, str):
                 document, _, fragment = value.partition("#")
                 if document in ("", own_id):
-                    made[keyword] = to + fragment if fragment[:1] in ("", "/") else f"#{fragment}"
+                    relocated[keyword] = location + fragment if fragment[:1] in ("", "/") else f"#{fragment}"
             elif keyword in NAMING_KEYWORDS and isinstance(value, dict):
-                made[keyword] = {name: self._moved(each, to, own_id) for name, each in value.items()}
+                relocated[keyword] = {
+                    name: self._relocate(subschema, location, own_id) for name, subschema in value.items()
+                }
             elif keyword not in DATA_KEYWORDS:
-                made[keyword] = self._moved(value, to, own_id)
-        if self._is_draft_7 and "prefixItems" in made:
-            made["additionalItems"], made["items"] = made.get("items", True), made.pop("prefixItems")
-        return made
+                relocated[keyword] = self._relocate(value, location, own_id)
+        if self._is_draft_7 and "prefixItems" in relocated:
+            relocated["additionalItems"], relocated["items"] = (
+                relocated.get("items", True),
+                relocated.pop("prefixItems"),
+            )
+        return relocated
 
 
-def json_schema(record: DesignRecord, cover: Cover) -> str:
+def write_json_schema(record: DesignRecord, cover: Cover) -> str:
     """Return one JSON Schema with a definition for each request, response, frame and event."""
-    found = Schemas("#/$defs")
-    for name, text in _bodies(record):
+    collected = Schemas("#/$defs")
+    for name, text in _iter_bodies(record):
         if text:
-            found.add(text, name)
+            collected.add(text, name)
     title = f"{cover.name} {cover.version}"
-    return as_json({"$schema": DIALECT, "title": title, "$defs": found.by_name}) if found.by_name else ""
+    return as_json({"$schema": DIALECT, "title": title, "$defs": collected.by_name}) if collected.by_name else ""
 
 
-def _bodies(record: DesignRecord) -> Iterator[tuple[str, str | None]]:
+def _iter_bodies(record: DesignRecord) -> Iterator[tuple[str, str | None]]:
     for contract in record.contracts:
         for operation in contract.operations:
-            name = f"{identifier(contract.name)}.{identifier(operation.name)}"
+            name = f"{to_identifier(contract.name)}.{to_identifier(operation.name)}"
             yield f"{name}.request", operation.request_schema
             for response in operation.responses:
                 yield f"{name}.{response.status or 'response'}", response.body_schema
         for frame in contract.definition.frames:
-            yield f"{identifier(contract.name)}.{identifier(frame.name)}", frame.body_schema
+            yield f"{to_identifier(contract.name)}.{to_identifier(frame.name)}", frame.body_schema
     for event in record.events:
-        yield identifier(event.type or event.name), event.data_schema
+        yield to_identifier(event.type or event.name), event.data_schema

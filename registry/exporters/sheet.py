@@ -5,24 +5,24 @@ from collections.abc import Iterable
 from ..record.characters import reveal_hidden
 
 # If a cell starts with one of these characters, spreadsheet programs may treat it as a formula.
-RUNS = ("=", "+", "-", "@", "\t", "\r", "\n")
-QUOTED = ('"', ",", "\r", "\n")
+FORMULA_PREFIXES = ("=", "+", "-", "@", "\t", "\r", "\n")
+NEEDS_QUOTING = ('"', ",", "\r", "\n")
 
 
-def line(cells: Iterable[object]) -> str:
+def format_row(cells: Iterable[object]) -> str:
     """Return one line of the file, including its line ending."""
-    return ",".join(_quoted(_harmless(_text(each))) for each in cells) + "\r\n"
+    return ",".join(_quote(_escape_formula(_to_text(cell))) for cell in cells) + "\r\n"
 
 
-def _text(cell: object) -> str:
+def _to_text(cell: object) -> str:
     return "" if cell is None else reveal_hidden(str(cell))
 
 
-def _harmless(text: str) -> str:
-    return f"'{text}" if text.startswith(RUNS) else text
+def _escape_formula(text: str) -> str:
+    return f"'{text}" if text.startswith(FORMULA_PREFIXES) else text
 
 
-def _quoted(text: str) -> str:
-    if any(each in text for each in QUOTED):
+def _quote(text: str) -> str:
+    if any(character in text for character in NEEDS_QUOTING):
         return '"' + text.replace('"', '""') + '"'
     return text

@@ -5,14 +5,14 @@ Django, network or clock: the same record always results in the same bytes.
 from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass
 
-from .alertmanager import alertmanager
-from .grafana import grafana
-from .openslo import openslo
-from .prometheus_rules import prometheus_rules
-from .rule_tests import rule_tests
-from .subject import Place, Subject
+from .alertmanager import render_alertmanager
+from .grafana import render_grafana
+from .openslo import render_openslo
+from .prometheus_rules import render_prometheus_rules
+from .rule_tests import render_rule_tests
+from .subject import MonitoredEnvironment, Subject
 
-__all__ = ["RENDERINGS", "Place", "Rendering", "Subject", "find"]
+__all__ = ["RENDERINGS", "MonitoredEnvironment", "Rendering", "Subject", "find"]
 
 
 @dataclass(frozen=True, slots=True)
@@ -30,17 +30,17 @@ class Rendering:
 
 RENDERINGS = (
     Rendering("prometheus-rules", "Prometheus rules", "Metrics and alerts. Add the file to rule_files.",
-              ".yml", "application/yaml", prometheus_rules),
+              ".yml", "application/yaml", render_prometheus_rules),
     Rendering("prometheus-rule-tests", "Tests of the rules", "For the command promtool test rules.",
-              ".yml", "application/yaml", rule_tests),
+              ".yml", "application/yaml", render_rule_tests),
     Rendering("alertmanager", "Alertmanager", "Who is notified of which alert.",
-              ".yml", "application/yaml", alertmanager),
-    Rendering("openslo", "OpenSLO", "The service levels, for SLO tools.", ".yml", "application/yaml", openslo),
+              ".yml", "application/yaml", render_alertmanager),
+    Rendering("openslo", "OpenSLO", "The service levels, for SLO tools.", ".yml", "application/yaml", render_openslo),
     Rendering("grafana", "Grafana dashboard", "Calls, errors, latency, circuit breakers and dead letters.",
-              ".json", "application/json", grafana),
+              ".json", "application/json", render_grafana),
 )  # fmt: skip
 
 
 def find(name: str) -> Rendering | None:
     """Return the rendering with this name."""
-    return next((each for each in RENDERINGS if each.name == name), None)
+    return next((rendering for rendering in RENDERINGS if rendering.name == name), None)

@@ -8,7 +8,7 @@ from decimal import Decimal, InvalidOperation
 from ..record.base import format_duration, to_seconds
 from ..record.monitoring import Metric
 from .breaker_delays import list_delays
-from .signals import CUSTOM, SIGNALS, SYNTHETIC_CHECK, Signal, errors, signal_of
+from .signals import CUSTOM, SIGNALS, SYNTHETIC_CHECK, Signal, build_error_ratio, find_signal
 from .subject import Subject
 
 NAME = re.compile(r"[a-zA-Z_:][a-zA-Z0-9_:]*")
@@ -39,7 +39,7 @@ class Alert:
     is_histogram: bool
     condition: str
     threshold: Decimal
-    lasting: int
+    for_seconds: int
     """How many seconds the condition must last."""
     severity: str
     expression: str
@@ -59,7 +59,7 @@ class Alert:
 
 
 @dataclass(frozen=True, slots=True)
-class LeftOut:
+class Omission:
     """Something in the record that can't be monitored, and why."""
 
     what: str
@@ -69,30 +69,30 @@ class LeftOut:
         return f"Left out: {self.what}. {self.why}"
 
 
-def alerts(subject: Subject) -> Iterator[Alert | LeftOut]:
+def list_alerts(subject: Subject) -> Iterator[Alert | Omission]:
     """Yield the alerts in the order of the record, then those of the service levels."""
-    of_metrics = list(_list_metric_alerts(subject))
-    yield from of_metrics
-    delays = [alert.lasting for alert in of_metrics if isinstance(alert, Alert) and alert.is_open_breaker]
+    metric_alerts = list(_list_metric_alerts(subject))
+    yield from metric_alerts
+    delays = [alert.for_seconds for alert in metric_alerts if isinstance(alert, Alert) and alert.is_open_breaker]
     if not delays and any(delay.seconds for delay in list_delays(subject.record)):
-        why = "It needs a metric named integration_…_circuit_open with the condition “equals 1”."
-        yield LeftOut("alert of open circuit breakers", why)
-    yield from _burn_rates(subject, min(max(delays, default=0), MAX_BUDGET_DELAY_S))
-    yield _failed_check(subject)
+        reason = "It needs a metric named integration_…_circuit_open with the condition “equals 1”."
+        yield Omission("alert of open circuit breakers", reason)
+    yield from _list_burn_rate_alerts(subject, min(max(delays, default=0), MAX_BUDGET_DELAY_S))
+    yield _build_check_alert(subject)
 
 
-def _list_metric_alerts(subject: Subject) -> Iterator[Alert | LeftOut]:
+def _list_metric_alerts(subject: Subject) -> Iterator[Alert | Omission]:
     seen: set[str] = set()
     for metric in subject.record.monitoring.metrics:
-        problem = _problem(metric.name or "", seen)
+        problem = _check_name(metric.name or "", seen)
         if problem:
-            yield LeftOut(f"metric {metric.name or 'without a name'}", problem)
+            yield Omission(f"metric {metric.name or 'without a name'}", problem)
             continue
         assert metric.name
         seen.add(metric.name)
         if not metric.condition and not metric.threshold:
             continue
-        alert = _alert(subject, metric, metric.name)
+        alert = _build_alert(subject, metric, metric.name)
         if isinstance(alert, Alert) and alert.is_open_breaker:
             yield from _split_by_delay(subject, alert)
         else:
@@ -101,8 +101,8 @@ def _list_metric_alerts(subject: Subject) -> Iterator[Alert | LeftOut]:
 
 def _split_by_delay(subject: Subject, alert: Alert) -> Iterator[Alert]:
     """Yield the alert of open breakers once for each delay, because a rule has only one."""
-    comparison = f"{SIGNS[alert.condition]} {plain(alert.threshold)}"
-    for delay in list_delays(subject.record, at_least=alert.lasting):
+    comparison = f"{SIGNS[alert.condition]} {format_decimal(alert.threshold)}"
+    for delay in list_delays(subject.record, at_least=alert.for_seconds):
         meaning = alert.signal.title
         if delay.labels:
             meaning += " of " + " in ".join(value for _, value in delay.labels)
@@ -111,27 +111,27 @@ def _split_by_delay(subject: Subject, alert: Alert) -> Iterator[Alert]:
         if delay.seconds:
             meaning += " for " + format_duration(f"PT{delay.seconds}S")
         expression = f"{alert.metric}{subject.select(*delay.matchers)} {comparison}"
-        yield replace(alert, lasting=delay.seconds, expression=expression, meaning=meaning, scope=delay.labels)
+        yield replace(alert, for_seconds=delay.seconds, expression=expression, meaning=meaning, scope=delay.labels)
 
 
 def _means_open(signal: Signal, condition: str, threshold: Decimal) -> bool:
     return signal is SIGNALS["circuit_open"] and threshold == {"equals": 1, "above": 0}.get(condition)
 
 
-def recorded(subject: Subject) -> Iterator[tuple[str, str]]:
+def list_recorded_metrics(subject: Subject) -> Iterator[tuple[str, str]]:
     """Yield the metrics that the registry computes, with their expressions."""
-    for name in dict.fromkeys(each.name or "" for each in subject.record.monitoring.metrics):
-        signal = signal_of(name)
+    for name in dict.fromkeys(metric.name or "" for metric in subject.record.monitoring.metrics):
+        signal = find_signal(name)
         if (expression := signal.computed or signal.also_computed) and NAME.fullmatch(name):
             yield name, expression(subject.selector)
 
 
-def ratio(window: str) -> str:
+def name_ratio_metric(window: str) -> str:
     """Return the name of the metric with the share of failed calls in a window."""
     return f"integration:registry_integration_errors:ratio_rate{window}"
 
 
-def budget(subject: Subject) -> Decimal | None:
+def compute_budget(subject: Subject) -> Decimal | None:
     """Return the share of calls that may fail, from the availability or else the error rate."""
     sla = subject.record.sla
     if sla.availability_percent is not None:
@@ -139,35 +139,35 @@ def budget(subject: Subject) -> Decimal | None:
     return None if sla.error_rate_percent is None else Decimal(sla.error_rate_percent) / 100
 
 
-def _problem(name: str, seen: set[str]) -> str:
+def _check_name(name: str, seen: set[str]) -> str:
     if not NAME.fullmatch(name):
         return "Prometheus accepts letters, digits and underscores in a name."
     return "It is listed twice." if name in seen else ""
 
 
-def _alert(subject: Subject, metric: Metric, name: str) -> Alert | LeftOut:
-    signal, condition, unit = signal_of(name), metric.condition or "", metric.unit or ""
-    threshold = _number(metric.threshold)
+def _build_alert(subject: Subject, metric: Metric, name: str) -> Alert | Omission:
+    signal, condition, unit = find_signal(name), metric.condition or "", metric.unit or ""
+    threshold = _parse_decimal(metric.threshold)
     if condition not in SIGNS or threshold is None:
-        return LeftOut(f"alert of {name}", "It needs a condition and a threshold that is a number.")
-    factor = signal.factor(unit)
+        return Omission(f"alert of {name}", "It needs a condition and a threshold that is a number.")
+    factor = signal.get_factor(unit)
     if factor is None:
-        return LeftOut(f"alert of {name}", f"Its threshold must be in {signal.unit}, not in {unit}.")
+        return Omission(f"alert of {name}", f"Its threshold must be in {signal.unit}, not in {unit}.")
     threshold *= factor
-    if why := _why_never(signal, condition, threshold):
-        return LeftOut(f"alert of {name}", why)
+    if reason := _explain_constant(signal, condition, threshold):
+        return Omission(f"alert of {name}", reason)
     is_histogram = signal is CUSTOM and metric.type == "histogram"
-    lasting = to_seconds(metric.lasting) if metric.lasting else 0
-    shown = f"{plain(threshold)} {signal.unit or unit}".strip()
-    meaning = f"{signal.title or name} {condition} {shown}"
+    for_seconds = to_seconds(metric.lasting) if metric.lasting else 0
+    threshold_text = f"{format_decimal(threshold)} {signal.unit or unit}".strip()
+    meaning = f"{signal.title or name} {condition} {threshold_text}"
     return Alert(
-        signal.alert, name, signal, is_histogram, condition, threshold, lasting, metric.severity or "medium",
-        f"{_value(subject, name, signal, is_histogram=is_histogram)} {SIGNS[condition]} {plain(threshold)}",
-        meaning + (f" for {format_duration(metric.lasting)}" if metric.lasting and lasting else ""),
+        signal.alert, name, signal, is_histogram, condition, threshold, for_seconds, metric.severity or "medium",
+        f"{_build_value_expression(subject, name, signal, is_histogram=is_histogram)} {SIGNS[condition]} {format_decimal(threshold)}",
+        meaning + (f" for {format_duration(metric.lasting)}" if metric.lasting and for_seconds else ""),
     )  # fmt: skip
 
 
-def _value(subject: Subject, name: str, signal: Signal, *, is_histogram: bool) -> str:
+def _build_value_expression(subject: Subject, name: str, signal: Signal, *, is_histogram: bool) -> str:
     if is_histogram:
         buckets = f"{name}_bucket{subject.service_selector}"
         return f"histogram_quantile(0.99, sum by (environment, le) (rate({buckets}[5m])))"
@@ -180,25 +180,25 @@ def _value(subject: Subject, name: str, signal: Signal, *, is_histogram: bool) -
     return name + (subject.selector if signal.computed else subject.service_selector)
 
 
-def _why_never(signal: Signal, condition: str, threshold: Decimal) -> str:
+def _explain_constant(signal: Signal, condition: str, threshold: Decimal) -> str:
     """Return why the alert would always be raised, or never. Empty if it can be both."""
     if condition == "equals" and signal.is_measured:
         return "A measured value never equals a number exactly. Use above or below."
-    least, most = signal.least, signal.most
-    above = most is not None and threshold >= most
-    below = least is not None and (threshold <= least if condition == "below" else threshold < least)
-    if (above and condition == "above") or (condition == "equals" and most is not None and threshold > most):
-        return f"The value is never more than {plain(most or threshold)}."
+    minimum, maximum = signal.minimum, signal.most
+    above = maximum is not None and threshold >= maximum
+    below = minimum is not None and (threshold <= minimum if condition == "below" else threshold < minimum)
+    if (above and condition == "above") or (condition == "equals" and maximum is not None and threshold > maximum):
+        return f"The value is never more than {format_decimal(maximum or threshold)}."
     if below and signal.is_measured and condition == "above":
-        return f"Values below {plain(least or threshold)} can't be told apart."
+        return f"Values below {format_decimal(minimum or threshold)} can't be told apart."
     if below:
-        return f"The value is never less than {plain(least or Decimal(0))}."
-    if condition == "below" and most is not None and threshold > most:
-        return f"The value is never more than {plain(most)}."
+        return f"The value is never less than {format_decimal(minimum or Decimal(0))}."
+    if condition == "below" and maximum is not None and threshold > maximum:
+        return f"The value is never more than {format_decimal(maximum)}."
     return ""
 
 
-def _failed_check(subject: Subject) -> Alert:
+def _build_check_alert(subject: Subject) -> Alert:
     """Return the alert for failed synthetic checks. It is never raised while none runs."""
     assert SYNTHETIC_CHECK.computed
     return Alert(
@@ -207,40 +207,42 @@ def _failed_check(subject: Subject) -> Alert:
     )  # fmt: skip
 
 
-def _burn_rates(subject: Subject, delay: int) -> Iterator[Alert | LeftOut]:
-    allowed = budget(subject)
+def _list_burn_rate_alerts(subject: Subject, delay: int) -> Iterator[Alert | Omission]:
+    allowed = compute_budget(subject)
     if not allowed:
-        why = "The service levels state neither availability nor error rate." if allowed is None else "It is 0."
-        yield LeftOut("alerts of the error budget", why)
+        reason = "The service levels state neither availability nor error rate." if allowed is None else "It is 0."
+        yield Omission("alerts of the error budget", reason)
         return
     for factor, long, short, severity in BURN_RATES:
         limit = factor * allowed
         if limit >= 1:
-            yield LeftOut(f"alert of the error budget over {long}", "It would need more failures than calls.")
+            yield Omission(f"alert of the error budget over {long}", "It would need more failures than calls.")
             continue
-        both = " and ".join(f"{ratio(window)}{subject.selector} > {plain(limit)}" for window in (long, short))
-        meaning = f"error budget used {plain(factor)} times as fast as the service levels allow"
+        expression = " and ".join(
+            f"{name_ratio_metric(window)}{subject.selector} > {format_decimal(limit)}" for window in (long, short)
+        )
+        meaning = f"error budget used {format_decimal(factor)} times as fast as the service levels allow"
         yield Alert(
             f"IntegrationErrorBudget{long}", BUDGET, SIGNALS["error_rate"], False, "above", limit, delay, severity,
-            both, meaning if factor != 1 else "error budget used faster than the service levels allow",
+            expression, meaning if factor != 1 else "error budget used faster than the service levels allow",
         )  # fmt: skip
 
 
-def error_ratios(subject: Subject) -> Iterator[tuple[str, str]]:
+def list_error_ratios(subject: Subject) -> Iterator[tuple[str, str]]:
     """Yield the metrics that the alerts of the error budget compare."""
-    allowed = budget(subject)
+    allowed = compute_budget(subject)
     pairs = (windows for factor, *windows, _ in BURN_RATES if allowed and factor * allowed < 1)
     for window in dict.fromkeys(window for pair in pairs for window in pair):
-        yield ratio(window), errors(subject.selector, window, "by (integration, environment)")
+        yield name_ratio_metric(window), build_error_ratio(subject.selector, window, "by (integration, environment)")
 
 
-def plain(number: Decimal) -> str:
+def format_decimal(number: Decimal) -> str:
     """Format a number without an exponent and without zeros at the end."""
     text = format(number, "f")
     return text.rstrip("0").rstrip(".") if "." in text else text
 
 
-def _number(text: str | None) -> Decimal | None:
+def _parse_decimal(text: str | None) -> Decimal | None:
     try:
         number = Decimal(text or "")
     except InvalidOperation:

@@ -34,13 +34,13 @@ def list_delays(record: DesignRecord, *, at_least: int = 0) -> list[BreakerDelay
 
 
 def _list_contract_delays(contract: str, policy: Policy, at_least: int) -> list[BreakerDelay]:
-    usual_seconds = max(policy.circuit_breaker.alert_after_seconds or 0, at_least)
+    default_seconds = max(policy.circuit_breaker.alert_after_seconds or 0, at_least)
     exceptions: dict[str, int] = {}
     for override in policy.environments:
-        seconds = max(override.circuit_breaker.alert_after_seconds or usual_seconds, at_least)
-        if override.environment and seconds != usual_seconds:
+        seconds = max(override.circuit_breaker.alert_after_seconds or default_seconds, at_least)
+        if override.environment and seconds != default_seconds:
             exceptions.setdefault(override.environment, seconds)
-    delays = [BreakerDelay(usual_seconds, (("contract", contract),), _exclude("environment", list(exceptions)))]
+    delays = [BreakerDelay(default_seconds, (("contract", contract),), _exclude("environment", list(exceptions)))]
     for environment, seconds in exceptions.items():
         delays.append(BreakerDelay(seconds, (("contract", contract), ("environment", environment))))
     return delays

@@ -6,9 +6,9 @@ import json
 from collections.abc import Iterable, Iterator
 from typing import Any
 
-from .alerts import BUDGET, Alert, plain
-from .routes import plan
-from .signals import SIGNALS, errors
+from .alerts import BUDGET, Alert, format_decimal
+from .routes import build_plan
+from .signals import SIGNALS, build_error_ratio
 from .subject import Subject
 
 SOURCE = {"type": "prometheus", "uid": "${source}"}
@@ -16,12 +16,12 @@ SCHEMA_VERSION = 36
 WIDTH, HEIGHT = 12, 8
 
 
-def grafana(subjects: Iterable[Subject]) -> Iterator[str]:
+def render_grafana(subjects: Iterable[Subject]) -> Iterator[str]:
     """Yield the file in pieces. With several integrations, each has a row that can be opened."""
     rest = iter(subjects)
     first = list(itertools.islice(rest, 2))
     single = first[0] if len(first) == 1 else None
-    board = {
+    dashboard = {
         "uid": f"registry-{hashlib.sha256((single.slug if single else '').encode()).hexdigest()[:16]}",
         "title": single.name if single else "Integrations",
         "tags": ["integration-registry"],
@@ -30,20 +30,24 @@ def grafana(subjects: Iterable[Subject]) -> Iterator[str]:
         "refresh": "1m",
         "time": {"from": "now-6h", "to": "now"},
         "links": [{"title": "Design record", "type": "link", "url": single.page()}] if single else [],
-        "templating": {"list": [_source(), _environments()]},
+        "templating": {"list": [_build_source_variable(), _build_environment_variable()]},
     }
-    yield json.dumps(board, indent=2).removesuffix("\n}") + ',\n  "panels": ['
-    panels = _panels(single, 1, 0) if single else itertools.starmap(_row, enumerate(itertools.chain(first, rest)))
-    for place, panel in enumerate(panels):
-        yield f"{',' if place else ''}\n    {json.dumps(panel)}"
+    yield json.dumps(dashboard, indent=2).removesuffix("\n}") + ',\n  "panels": ['
+    panels = (
+        _build_panels(single, 1, 0)
+        if single
+        else itertools.starmap(_build_row, enumerate(itertools.chain(first, rest)))
+    )
+    for index, panel in enumerate(panels):
+        yield f"{',' if index else ''}\n    {json.dumps(panel)}"
     yield "\n  ]\n}\n"
 
 
-def _source() -> dict[str, Any]:
+def _build_source_variable() -> dict[str, Any]:
     return {"name": "source", "label": "Data source", "type": "datasource", "query": "prometheus"}
 
 
-def _environments() -> dict[str, Any]:
+def _build_environment_variable() -> dict[str, Any]:
     query = "label_values(registry_integration_requests_total, environment)"
     return {
         "name": "environment",
@@ -58,52 +62,62 @@ def _environments() -> dict[str, Any]:
     }
 
 
-def _row(place: int, subject: Subject) -> dict[str, Any]:
-    first = place * 10 + 1
-    at = {"x": 0, "y": place, "w": 2 * WIDTH, "h": 1}
-    inner = [*_panels(subject, first + 1, place + 1)]
-    return {"id": first, "type": "row", "title": subject.name, "collapsed": True, "gridPos": at, "panels": inner}
+def _build_row(index: int, subject: Subject) -> dict[str, Any]:
+    first_id = index * 10 + 1
+    position = {"x": 0, "y": index, "w": 2 * WIDTH, "h": 1}
+    panels = [*_build_panels(subject, first_id + 1, index + 1)]
+    return {
+        "id": first_id,
+        "type": "row",
+        "title": subject.name,
+        "collapsed": True,
+        "gridPos": position,
+        "panels": panels,
+    }
 
 
-def _panels(subject: Subject, first: int, top: int) -> Iterator[dict[str, Any]]:
-    where = f'{{integration="{subject.slug}", environment=~"$environment"}}'
-    limits = {each.signal.alert: each for each in plan(subject).alerts if each.metric != BUDGET}
+def _build_panels(subject: Subject, first_id: int, top: int) -> Iterator[dict[str, Any]]:
+    selector = f'{{integration="{subject.slug}", environment=~"$environment"}}'
+    limits = {alert.signal.alert: alert for alert in build_plan(subject).alerts if alert.metric != BUDGET}
     by = "by (environment, contract)"
-    buckets = f"sum by (environment, contract, le) (rate(registry_integration_latency_ms_bucket{where}[5m]))"
+    buckets = f"sum by (environment, contract, le) (rate(registry_integration_latency_ms_bucket{selector}[5m]))"
     label = "{{environment}} {{contract}}"
-    shown: tuple[tuple[str, str, str, dict[str, str]], ...] = (
+    charts: tuple[tuple[str, str, str, dict[str, str]], ...] = (
         ("Calls per minute", "requests_total", "short",
-         {label: f"60 * sum {by} (rate(registry_integration_requests_total{where}[5m]))"}),
-        ("Error rate", "error_rate", "percent", {label: f"100 * {errors(where, '5m', by)}"}),
+         {label: f"60 * sum {by} (rate(registry_integration_requests_total{selector}[5m]))"}),
+        ("Error rate", "error_rate", "percent", {label: f"100 * {build_error_ratio(selector, '5m', by)}"}),
         ("Latency", "latency_p99_ms", "ms",
          {f"{label} p{share}": f"histogram_quantile(0.{share}, {buckets})" for share in (50, 99)}),
         ("Instances with an open circuit breaker", "circuit_open", "short",
-         {label: f"max {by} (registry_integration_circuit_open{where})"}),
+         {label: f"max {by} (registry_integration_circuit_open{selector})"}),
         ("Dead letters", "dlq_depth", "short",
-         {"{{environment}} {{place}}": f"max by (environment, place) (registry_dead_letters_waiting{where})"}),
+         {"{{environment}} {{place}}": f"max by (environment, place) (registry_dead_letters_waiting{selector})"}),
     )  # fmt: skip
-    for place, (title, signal, unit, queries) in enumerate(shown):
+    for index, (title, signal, unit, queries) in enumerate(charts):
         targets = [
             {"refId": "AB"[number], "datasource": SOURCE, "expr": query, "legendFormat": legend}
             for number, (legend, query) in enumerate(queries.items())
         ]
         yield {
-            "id": first + place,
+            "id": first_id + index,
             "type": "timeseries",
             "title": title,
             "datasource": SOURCE,
-            "gridPos": {"x": place % 2 * WIDTH, "y": top + place // 2 * HEIGHT, "w": WIDTH, "h": HEIGHT},
+            "gridPos": {"x": index % 2 * WIDTH, "y": top + index // 2 * HEIGHT, "w": WIDTH, "h": HEIGHT},
             "targets": targets,
-            "fieldConfig": {"defaults": {"unit": unit, **_lines(limits.get(SIGNALS[signal].alert))}, "overrides": []},
+            "fieldConfig": {
+                "defaults": {"unit": unit, **_build_threshold_lines(limits.get(SIGNALS[signal].alert))},
+                "overrides": [],
+            },
         }
 
 
-def _lines(alert: Alert | None) -> dict[str, Any]:
+def _build_threshold_lines(alert: Alert | None) -> dict[str, Any]:
     """Return the threshold of an alert as a line."""
     if alert is None:
         return {"min": 0}
     good, bad = ("green", "red") if alert.condition != "below" else ("red", "green")
-    steps = [{"color": good, "value": None}, {"color": bad, "value": float(plain(alert.threshold))}]
+    steps = [{"color": good, "value": None}, {"color": bad, "value": float(format_decimal(alert.threshold))}]
     return {
         "min": 0,
         "custom": {"thresholdsStyle": {"mode": "line"}},

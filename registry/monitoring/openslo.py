@@ -4,69 +4,75 @@ from collections.abc import Iterable, Iterator
 from decimal import Decimal
 from typing import Any
 
-from .alerts import budget, plain
+from .alerts import compute_budget, format_decimal
 from .signals import SIGNALS
 from .subject import Subject
-from .writing import comment, yaml_text
+from .writing import dump_yaml, format_comment
 
 VERSION = "openslo/v1"
 WINDOW = [{"duration": "30d", "isRolling": True}]
 MAX_NAME = 63
 
 
-def openslo(subjects: Iterable[Subject]) -> Iterator[str]:
+def render_openslo(subjects: Iterable[Subject]) -> Iterator[str]:
     """Yield the file in pieces: a service for each integration, and an objective for each of its service levels."""
     for subject in subjects:
-        objectives = [*_calls(subject), *_latency(subject)]
+        objectives = [*_build_call_objectives(subject), *_build_latency_objectives(subject)]
         if not objectives:
-            yield comment(f"{subject.slug} has no objectives. Its record states no service levels between 0 and 100 %.")
-        service = {"description": _purpose(subject)} if subject.record.overview.purpose else {}
-        for document in (_document(subject, "Service", "", subject.name, service), *objectives):
+            yield format_comment(
+                f"{subject.slug} has no objectives. Its record states no service levels between 0 and 100 %."
+            )
+        service = {"description": _get_purpose(subject)} if subject.record.overview.purpose else {}
+        for document in (_build_document(subject, "Service", "", subject.name, service), *objectives):
             yield "---\n"
-            yield yaml_text(document)
+            yield dump_yaml(document)
 
 
-def _document(subject: Subject, kind: str, ending: str, title: str, spec: dict[str, Any]) -> dict[str, Any]:
-    name = subject.slug.replace(".", "-")[: MAX_NAME - len(ending)].rstrip("-") + ending
+def _build_document(subject: Subject, kind: str, suffix: str, title: str, spec: dict[str, Any]) -> dict[str, Any]:
+    name = subject.slug.replace(".", "-")[: MAX_NAME - len(suffix)].rstrip("-") + suffix
     labels = {"labels": {"team": subject.team}} if subject.team else {}
     metadata = {"name": name, "displayName": title, **labels}
     return {"apiVersion": VERSION, "kind": kind, "metadata": metadata, "spec": spec}
 
 
-def _purpose(subject: Subject) -> str:
+def _get_purpose(subject: Subject) -> str:
     return (subject.record.overview.purpose or "")[:1_000]
 
 
-def _calls(subject: Subject) -> Iterator[dict[str, Any]]:
-    allowed = budget(subject)
+def _build_call_objectives(subject: Subject) -> Iterator[dict[str, Any]]:
+    allowed = compute_budget(subject)
     if allowed is None or not 0 < allowed <= 1:
         return
     rejected = f"sum(registry_integration_rejected_total{subject.selector})"
     metric = {
         "counter": True,
-        "bad": _query(f"sum(registry_integration_failures_total{subject.selector}) + {rejected}"),
-        "total": _query(f"sum(registry_integration_requests_total{subject.selector}) + {rejected}"),
+        "bad": _build_query(f"sum(registry_integration_failures_total{subject.selector}) + {rejected}"),
+        "total": _build_query(f"sum(registry_integration_requests_total{subject.selector}) + {rejected}"),
     }
-    yield _objective(
-        subject, "-calls", "Successful calls", {"ratioMetric": metric}, {"targetPercent": _percent(allowed)}
+    yield _build_objective(
+        subject,
+        "-calls",
+        "Successful calls",
+        {"ratioMetric": metric},
+        {"targetPercent": _compute_target_percent(allowed)},
     )
 
 
-def _latency(subject: Subject) -> Iterator[dict[str, Any]]:
+def _build_latency_objectives(subject: Subject) -> Iterator[dict[str, Any]]:
     promised = subject.record.sla.latency_p99_ms
     computed = SIGNALS["latency_p99_ms"].computed
     if promised is None or computed is None:
         return
-    metric = {"thresholdMetric": _query(f"max({computed(subject.selector)})")}
+    metric = {"thresholdMetric": _build_query(f"max({computed(subject.selector)})")}
     objective = {"op": "lte", "value": promised, "targetPercent": 99}
-    yield _objective(subject, "-latency", "Latency p99 in milliseconds", metric, objective)
+    yield _build_objective(subject, "-latency", "Latency p99 in milliseconds", metric, objective)
 
 
-def _objective(
-    subject: Subject, ending: str, title: str, metric: dict[str, Any], objective: dict[str, Any]
+def _build_objective(
+    subject: Subject, suffix: str, title: str, metric: dict[str, Any], objective: dict[str, Any]
 ) -> dict[str, Any]:
-    service = _document(subject, "Service", "", "", {})["metadata"]["name"]
-    indicator = {"metadata": {"name": f"{service[: MAX_NAME - len(ending)]}{ending}"}, "spec": metric}
+    service = _build_document(subject, "Service", "", "", {})["metadata"]["name"]
+    indicator = {"metadata": {"name": f"{service[: MAX_NAME - len(suffix)]}{suffix}"}, "spec": metric}
     spec = {
         "service": service,
         "indicator": indicator,
@@ -74,12 +80,12 @@ def _objective(
         "budgetingMethod": "Occurrences",
         "objectives": [{"displayName": title, **objective}],
     }
-    return _document(subject, "SLO", ending, f"{subject.name}: {title}", spec)
+    return _build_document(subject, "SLO", suffix, f"{subject.name}: {title}", spec)
 
 
-def _query(expression: str) -> dict[str, Any]:
+def _build_query(expression: str) -> dict[str, Any]:
     return {"metricSource": {"type": "Prometheus", "spec": {"query": expression}}}
 
 
-def _percent(allowed: Decimal) -> float:
-    return float(plain(100 * (1 - allowed)))
+def _compute_target_percent(allowed: Decimal) -> float:
+    return float(format_decimal(100 * (1 - allowed)))

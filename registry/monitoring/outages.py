@@ -38,8 +38,8 @@ def _yield_to_faster_budgets(subject: Subject, plan: Plan, alert: Alert) -> str:
     names = [other.name for other in faster if _can_replace(plan, other, alert)]
     if not names:
         return alert.expression
-    recently = f"max_over_time({_select_firing(subject, names)}[{SHORT_WINDOWS[alert.severity]}])"
-    return f"({alert.expression}) unless on (environment) {recently}"
+    recently_firing = f"max_over_time({_select_firing(subject, names)}[{SHORT_WINDOWS[alert.severity]}])"
+    return f"({alert.expression}) unless on (environment) {recently_firing}"
 
 
 def _yield_to_breaker(subject: Subject, plan: Plan, alert: Alert) -> str:
@@ -62,7 +62,7 @@ def _can_replace(plan: Plan, replacement: Alert, alert: Alert) -> bool:
 
 
 def _find_receivers(plan: Plan, alert: Alert) -> set[tuple[str, str]]:
-    return {(route.channel, route.target) for route in plan.routes_of(alert)}
+    return {(route.channel, route.target) for route in plan.find_routes(alert)}
 
 
 def _select_firing(subject: Subject, names: list[str]) -> str:

@@ -2,58 +2,60 @@
 
 from collections.abc import Callable, Iterable, Iterator
 
-from .alerts import BUDGET, Alert, error_ratios, recorded
+from .alerts import BUDGET, Alert, list_error_ratios, list_recorded_metrics
 from .outages import build_expression
-from .routes import Plan, plan
+from .routes import Plan, build_plan
 from .subject import Subject
-from .writing import comment, template, yaml_text
+from .writing import dump_yaml, escape_template, format_comment
 
 
-def prometheus_rules(subjects: Iterable[Subject]) -> Iterator[str]:
+def render_prometheus_rules(subjects: Iterable[Subject]) -> Iterator[str]:
     """Yield the file in pieces."""
     yield "groups:\n"
     is_empty = True
     for subject in subjects:
         is_empty = False
-        yield "".join(_group(subject))
+        yield "".join(_render_group(subject))
     if is_empty:
         yield "  []\n"
 
 
-def _group(subject: Subject) -> Iterator[str]:
-    made = plan(subject)
-    yield comment(f"{subject.name}, version {subject.version}", "  ")
-    yield from (comment(str(each), "  ") for each in made.left_out)
+def _render_group(subject: Subject) -> Iterator[str]:
+    alert_plan = build_plan(subject)
+    yield format_comment(f"{subject.name}, version {subject.version}", "  ")
+    yield from (format_comment(str(omission), "  ") for omission in alert_plan.left_out)
     # Prometheus requires different labels for rules of the same name.
     added = {"labels": {"integration": subject.slug}}
-    computed = [*recorded(subject), *error_ratios(subject)]
+    computed = [*list_recorded_metrics(subject), *list_error_ratios(subject)]
     rules = [{"record": name, "expr": expression} | added for name, expression in computed]
     yield f'  - name: "{subject.slug}"\n'
-    if not rules and not made.alerts:
+    if not rules and not alert_plan.alerts:
         yield "    rules: []\n"
         return
     yield "    rules:\n"
     if rules:
-        yield yaml_text(rules, "      ")
-    for alert in made.alerts:
-        lasting = {"for": f"{alert.lasting}s"} if alert.lasting else {}
-        told = annotations(subject, made, alert, environment="{{ $labels.environment }}", escape=template)
-        rule = {"alert": alert.name, "expr": build_expression(subject, made, alert), **lasting}
-        yield yaml_text([{**rule, "labels": labels(subject, alert), "annotations": told}], "      ")
+        yield dump_yaml(rules, "      ")
+    for alert in alert_plan.alerts:
+        for_clause = {"for": f"{alert.for_seconds}s"} if alert.for_seconds else {}
+        alert_annotations = build_annotations(
+            subject, alert_plan, alert, environment="{{ $labels.environment }}", escape=escape_template
+        )
+        rule = {"alert": alert.name, "expr": build_expression(subject, alert_plan, alert), **for_clause}
+        yield dump_yaml([{**rule, "labels": build_labels(subject, alert), "annotations": alert_annotations}], "      ")
 
 
-def labels(subject: Subject, alert: Alert) -> dict[str, str]:
+def build_labels(subject: Subject, alert: Alert) -> dict[str, str]:
     """Return the labels that a rule adds to those of its time series, such as `environment`."""
     added = {"integration": subject.slug, "severity": alert.severity, "team": subject.team, "metric": alert.metric}
     added |= dict(alert.scope)
     return {name: value for name, value in added.items() if value}
 
 
-def annotations(
-    subject: Subject, made: Plan, alert: Alert, *, environment: str, escape: Callable[[str], str] = str
+def build_annotations(
+    subject: Subject, alert_plan: Plan, alert: Alert, *, environment: str, escape: Callable[[str], str] = str
 ) -> dict[str, str]:
     """Return the texts and links of an alert. In rules, the environment is a template."""
-    responses = dict.fromkeys(each.escalation for each in made.routes_of(alert) if each.escalation)
+    responses = dict.fromkeys(route.escalation for route in alert_plan.find_routes(alert) if route.escalation)
     agreed = f" Agreed response: {'; '.join(responses)}." if responses else ""
     section = "overview" if alert.metric == BUDGET else "monitoring"
     meaning = escape(f"{alert.title}.{agreed}")

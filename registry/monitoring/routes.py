@@ -4,12 +4,12 @@ import re
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 
-from .alerts import Alert, LeftOut, alerts
+from .alerts import Alert, Omission, list_alerts
 from .signals import CUSTOM
 from .subject import Subject
 
 SEVERITIES = ("critical", "high", "medium", "low")
-SAYING_LITTLE = frozenset({
+STOP_WORDS = frozenset({
     "integration", "total", "count", "ms", "seconds", "minutes", "hours", "days", "percent", "rate", "ratio", "bytes",
     "the", "of", "in", "for", "than", "is", "a",
 })  # fmt: skip
@@ -32,45 +32,45 @@ class Plan:
 
     alerts: tuple[Alert, ...]
     routes: tuple[Route, ...]
-    left_out: tuple[LeftOut, ...]
-    unrouted: tuple[LeftOut, ...]
+    left_out: tuple[Omission, ...]
+    unrouted: tuple[Omission, ...]
     """Alert routes without a valid receiver."""
 
-    def routes_of(self, alert: Alert) -> Iterator[Route]:
+    def find_routes(self, alert: Alert) -> Iterator[Route]:
         return (route for route in self.routes if alert in route.alerts)
 
 
-def plan(subject: Subject) -> Plan:
+def build_plan(subject: Subject) -> Plan:
     """Return the alerts and routes of an integration."""
-    found = list(alerts(subject))
-    raised = tuple(each for each in found if isinstance(each, Alert))
+    entries = list(list_alerts(subject))
+    active_alerts = tuple(entry for entry in entries if isinstance(entry, Alert))
     routes: list[Route] = []
-    unrouted: list[LeftOut] = []
+    unrouted: list[Omission] = []
     for route in subject.record.monitoring.alert_routes:
         channel, target = route.channel or "", route.target or ""
         if not channel or not target or (channel == "email" and "@" not in target):
-            what = f"alert route {route.condition or 'without a condition'}"
-            unrouted.append(LeftOut(what, "It needs a channel and a target that fits it."))
+            label = f"alert route {route.condition or 'without a condition'}"
+            unrouted.append(Omission(label, "It needs a channel and a target that fits it."))
         else:
-            covered = matching(route.condition or "", raised, subject)
+            covered = match_alerts(route.condition or "", active_alerts, subject)
             routes.append(Route(channel, target, route.escalation or "", covered))
-    left_out = tuple(each for each in found if isinstance(each, LeftOut))
-    return Plan(raised, tuple(routes), left_out, tuple(unrouted))
+    left_out = tuple(entry for entry in entries if isinstance(entry, Omission))
+    return Plan(active_alerts, tuple(routes), left_out, tuple(unrouted))
 
 
-def matching(condition: str, raised: Sequence[Alert], subject: Subject) -> tuple[Alert, ...]:
+def match_alerts(condition: str, candidates: Sequence[Alert], subject: Subject) -> tuple[Alert, ...]:
     """Return the alerts that the words name: by metric, or else by severity, or else all of them."""
-    said = _words(condition)
-    common = SAYING_LITTLE | _words(subject.slug)
-    named = [
+    words = _split_words(condition)
+    common = STOP_WORDS | _split_words(subject.slug)
+    matches = [
         alert
-        for alert in raised
-        if said & (_words(alert.metric) - common if alert.signal is CUSTOM else alert.signal.words)
+        for alert in candidates
+        if words & (_split_words(alert.metric) - common if alert.signal is CUSTOM else alert.signal.words)
     ]
-    if not named:
-        named = [alert for alert in raised if alert.severity in said]
-    return tuple(named or raised)
+    if not matches:
+        matches = [alert for alert in candidates if alert.severity in words]
+    return tuple(matches or candidates)
 
 
-def _words(text: str) -> frozenset[str]:
+def _split_words(text: str) -> frozenset[str]:
     return frozenset(_WORD.findall(text.lower()))

@@ -9,15 +9,15 @@ from collections.abc import Iterable, Iterator
 from decimal import Decimal
 from typing import Any
 
-from .alerts import BUDGET, Alert, plain
-from .prometheus_rules import annotations, labels
-from .routes import Plan, plan
+from .alerts import BUDGET, Alert, format_decimal
+from .prometheus_rules import build_annotations, build_labels
+from .routes import Plan, build_plan
 from .signals import CUSTOM, SIGNALS, SYNTHETIC_CHECK
 from .subject import Subject
-from .writing import comment, yaml_text
+from .writing import dump_yaml, format_comment
 
 RULES = "prometheus-rules.yml"
-LONGEST_S = 86_400
+MAX_DURATION_S = 86_400
 """Alerts that must last longer have no test, because it would take too long."""
 CALLS = 10**9
 """Calls per minute, so that each share of them is a whole number."""
@@ -30,56 +30,59 @@ EVERY_MINUTES = 5
 """How often the rules are evaluated. Alerts may have to last for hours, and each test evaluates all rules."""
 
 
-def rule_tests(subjects: Iterable[Subject]) -> Iterator[str]:
+def render_rule_tests(subjects: Iterable[Subject]) -> Iterator[str]:
     """Yield the file in pieces."""
     yield f"# Run `promtool test rules` beside {RULES}.\nrule_files:\n  - {RULES}\n"
     yield f"evaluation_interval: {EVERY_MINUTES}m\ntests:\n"
     is_empty = True
     for subject in subjects:
-        made = plan(subject)
-        metrics = {(alert.name, alert.metric) for alert in made.alerts if alert.signal is not CUSTOM}
-        named = Counter(name for name, _ in metrics)
-        for alert in made.alerts:
-            why = _why_untested(alert, named)
-            if why:
-                yield comment(f"No test for {alert.metric} of {subject.slug}. {why}", "  ")
+        alert_plan = build_plan(subject)
+        metrics = {(alert.name, alert.metric) for alert in alert_plan.alerts if alert.signal is not CUSTOM}
+        name_counts = Counter(name for name, _ in metrics)
+        for alert in alert_plan.alerts:
+            reason = _explain_untested(alert, name_counts)
+            if reason:
+                yield format_comment(f"No test for {alert.metric} of {subject.slug}. {reason}", "  ")
                 continue
             is_empty = False
-            yield yaml_text([_test(subject, made, alert)], "  ")
+            yield dump_yaml([_build_test(subject, alert_plan, alert)], "  ")
     if is_empty:
         yield "  []\n"
 
 
-def _why_untested(alert: Alert, named: Counter[str]) -> str:
-    if alert.lasting > LONGEST_S:
+def _explain_untested(alert: Alert, name_counts: Counter[str]) -> str:
+    if alert.for_seconds > MAX_DURATION_S:
         return "The alert must last longer than a day."
-    if named[alert.name] > 1:
+    if name_counts[alert.name] > 1:
         return "Several alerts depend on the same value."
     return "Durations are never below 0." if alert.is_histogram and not alert.threshold else ""
 
 
-def _test(subject: Subject, made: Plan, alert: Alert) -> dict[str, Any]:
+def _build_test(subject: Subject, alert_plan: Plan, alert: Alert) -> dict[str, Any]:
     # Rates are known at the second evaluation.
-    minutes = (-(-alert.lasting // (60 * EVERY_MINUTES)) + 2) * EVERY_MINUTES
-    raised, quiet = _examples(alert)
-    place = dict(alert.scope).get("environment", "raised")
+    minutes = (-(-alert.for_seconds // (60 * EVERY_MINUTES)) + 2) * EVERY_MINUTES
+    raised, quiet = _pick_example_values(alert)
+    firing_environment = dict(alert.scope).get("environment", "raised")
     series = [
-        {"series": f"{name}{{{_selector(found)}}}", "values": values}
-        for environment, value in ((place, raised), ("quiet", quiet))
-        for name, found, values in _series(subject, alert, value, environment, minutes)
+        {"series": f"{name}{{{_format_selector(series_labels)}}}", "values": values}
+        for environment, value in ((firing_environment, raised), ("quiet", quiet))
+        for name, series_labels, values in _list_series(subject, alert, value, environment, minutes)
     ]
-    told = annotations(subject, made, alert, environment=place)
-    expected = {"exp_labels": _labels_of_series(alert) | labels(subject, alert), "exp_annotations": told}
-    checked = {"alertname": alert.name, "eval_time": f"{minutes}m", "exp_alerts": [expected]}
+    alert_annotations = build_annotations(subject, alert_plan, alert, environment=firing_environment)
+    expected = {
+        "exp_labels": _build_series_labels(alert) | build_labels(subject, alert),
+        "exp_annotations": alert_annotations,
+    }
+    rule_test = {"alertname": alert.name, "eval_time": f"{minutes}m", "exp_alerts": [expected]}
     name = f"{subject.slug}: {alert.meaning}"
-    return {"name": name, "interval": "1m", "input_series": series, "alert_rule_test": [checked]}
+    return {"name": name, "interval": "1m", "input_series": series, "alert_rule_test": [rule_test]}
 
 
-def _selector(found: dict[str, str]) -> str:
-    return ", ".join(f'{name}="{value}"' for name, value in found.items())
+def _format_selector(series_labels: dict[str, str]) -> str:
+    return ", ".join(f'{name}="{value}"' for name, value in series_labels.items())
 
 
-def _examples(alert: Alert) -> tuple[Decimal, Decimal]:
+def _pick_example_values(alert: Alert) -> tuple[Decimal, Decimal]:
     """Return a value that raises the alert and one that doesn't."""
     limit, signal = alert.threshold, alert.signal
     if signal is SIGNALS["circuit_open"]:
@@ -90,26 +93,26 @@ def _examples(alert: Alert) -> tuple[Decimal, Decimal]:
     if alert.metric == BUDGET:
         # Less than twice the limit, so that no faster alert replaces this one.
         return min(limit * 3 / 2, (limit + 1) / 2), limit / 2
-    most = signal.most
+    maximum = signal.most
     if signal.is_measured or alert.is_histogram:
-        above, below = ((limit + most) / 2 if most else 2 * limit + 1), limit / 2
+        above, below = ((limit + maximum) / 2 if maximum else 2 * limit + 1), limit / 2
     else:
         above, below = limit + 1, limit - (alert.condition == "below")
     return (above, below) if alert.condition == "above" else (below, above if signal.is_measured else limit)
 
 
-def _labels_of_series(alert: Alert) -> dict[str, str]:
+def _build_series_labels(alert: Alert) -> dict[str, str]:
     has_contract = alert.metric != BUDGET and alert.signal.computed and alert.signal is not SIGNALS["dlq_depth"]
     return {"environment": "raised"} | ({"contract": "tested"} if has_contract else {})
 
 
-def _series(
+def _list_series(
     subject: Subject, alert: Alert, value: Decimal, environment: str, minutes: int
 ) -> Iterator[tuple[str, dict[str, str], str]]:
     """Yield the name, labels and values of the time series from which the alert's value is computed."""
-    place = {"integration": subject.slug, "environment": environment}
-    contract = place | {"contract": dict(alert.scope).get("contract", "tested")}
-    constant = f"{plain(value)}x{minutes}"
+    base_labels = {"integration": subject.slug, "environment": environment}
+    contract = base_labels | {"contract": dict(alert.scope).get("contract", "tested")}
+    constant = f"{format_decimal(value)}x{minutes}"
     if alert.signal is SIGNALS["error_rate"]:
         failed = value if alert.metric == BUDGET else value / 100
         for name, count in (("requests", CALLS), ("failures", int(CALLS * failed)), ("rejected", 0)):
@@ -119,14 +122,18 @@ def _series(
         for limit, count in (("5", 0 if is_slow else 100), ("30000", 0 if is_slow else 100), ("+Inf", 100)):
             yield "registry_integration_latency_ms_bucket", contract | {"le": limit}, f"0+{count}x{minutes}"
     elif alert.signal is SIGNALS["requests_total"]:
-        yield "registry_integration_requests_total", contract, f"0+{plain(value)}x{minutes}"
+        yield "registry_integration_requests_total", contract, f"0+{format_decimal(value)}x{minutes}"
     elif alert.signal in GAUGES:
         yield GAUGES[alert.signal], contract, constant
     elif alert.signal is SIGNALS["dlq_depth"]:
-        yield "registry_dead_letters_waiting", place | {"place": "tested"}, constant
+        yield "registry_dead_letters_waiting", base_labels | {"place": "tested"}, constant
     elif alert.is_histogram:
         is_slow = value > alert.threshold
-        buckets = {plain(alert.threshold / 2): 0 if is_slow else 100, plain(alert.threshold * 2): 100, "+Inf": 100}
+        buckets = {
+            format_decimal(alert.threshold / 2): 0 if is_slow else 100,
+            format_decimal(alert.threshold * 2): 100,
+            "+Inf": 100,
+        }
         for limit, count in buckets.items():
             yield f"{alert.metric}_bucket", {"environment": environment, "le": limit}, f"0+{count}x{minutes}"
     else:

@@ -4,10 +4,10 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from decimal import Decimal
 
-__all__ = ["CUSTOM", "SIGNALS", "SYNTHETIC_CHECK", "Signal", "signal_of"]
+__all__ = ["CUSTOM", "SIGNALS", "SYNTHETIC_CHECK", "Signal", "find_signal"]
 
 BY_CONTRACT = "by (integration, environment, contract)"
-SHORTEST_MS, LONGEST_MS = 5, 30_000
+MIN_BUCKET_MS, MAX_BUCKET_MS = 5, 30_000
 """The limits of the first and the last bucket in which durations are counted."""
 HOLD = "10m"
 """How long the last value of a gauge counts."""
@@ -31,26 +31,26 @@ class Signal:
     """The expression for a metric that services may export too. Its alert covers the values of both."""
     is_measured: bool = False
     """Whether the value is a fraction, which never equals a threshold exactly."""
-    least: Decimal | None = None
+    minimum: Decimal | None = None
     most: Decimal | None = None
     """The smallest and the largest value."""
 
-    def factor(self, unit: str) -> Decimal | None:
+    def get_factor(self, unit: str) -> Decimal | None:
         """Return the factor for the unit of a threshold, or None if it doesn't fit this metric."""
         return dict(self.units).get(unit.strip().lower()) if self.units else Decimal(1)
 
 
-def errors(selector: str, window: str, by: str) -> str:
+def build_error_ratio(selector: str, window: str, by: str) -> str:
     """Return the share of calls that failed or were rejected. There is no value while there are no calls."""
 
-    def rate(name: str) -> str:
+    def build_rate(name: str) -> str:
         return f"rate(registry_integration_{name}_total{selector}[{window}])"
 
-    rejected = rate("rejected")
-    return f"sum {by} ({rate('failures')} + {rejected}) / (sum {by} ({rate('requests')} + {rejected}) > 0)"
+    rejected = build_rate("rejected")
+    return f"sum {by} ({build_rate('failures')} + {rejected}) / (sum {by} ({build_rate('requests')} + {rejected}) > 0)"
 
 
-def _latency(selector: str) -> str:
+def _build_latency_query(selector: str) -> str:
     grouped = BY_CONTRACT.replace(")", ", le)")
     return f"histogram_quantile(0.99, sum {grouped} (rate(registry_integration_latency_ms_bucket{selector}[5m])))"
 
@@ -60,56 +60,62 @@ def _hold(aggregation: str, series: str) -> str:
     return f"({aggregation} ({series}) or {aggregation} (last_over_time({series}[{HOLD}])))"
 
 
-def _breakers(selector: str) -> str:
+def _build_breaker_query(selector: str) -> str:
     return _hold(f"max {BY_CONTRACT}", f"registry_integration_circuit_open{selector}") + " > bool 0"
 
 
-def _dead_letters(selector: str) -> str:
+def _build_dead_letter_query(selector: str) -> str:
     places = _hold("max by (integration, environment, place)", f"registry_dead_letters_waiting{selector}")
     return f"sum by (integration, environment) {places}"
 
 
-def _lag(selector: str) -> str:
+def _build_lag_query(selector: str) -> str:
     groups = _hold("max by (integration, environment, topic, consumer_group)", f"registry_consumer_lag{selector}")
     return f"sum by (integration, environment) {groups}"
 
 
-_ONE = Decimal(1)
-_PER_MINUTE = (("", _ONE), ("per minute", _ONE), ("requests per minute", _ONE), ("/min", _ONE), ("rpm", _ONE))
+_UNIT_FACTOR = Decimal(1)
+_PER_MINUTE = (
+    ("", _UNIT_FACTOR),
+    ("per minute", _UNIT_FACTOR),
+    ("requests per minute", _UNIT_FACTOR),
+    ("/min", _UNIT_FACTOR),
+    ("rpm", _UNIT_FACTOR),
+)
 SIGNALS = {
     "requests_total": Signal(
         "IntegrationRequests", "requests", "per minute", _PER_MINUTE,
         frozenset({"request", "requests", "traffic", "throughput", "volume"}),
         lambda selector: f"max {BY_CONTRACT} (registry_integration_requests_total{selector})",
-        is_measured=True, least=Decimal(0),
+        is_measured=True, minimum=Decimal(0),
     ),
     "error_rate": Signal(
         "IntegrationErrorRate", "error rate", "%",
-        (("%", _ONE), ("percent", _ONE), ("", _ONE), ("ratio", Decimal(100))),
+        (("%", _UNIT_FACTOR), ("percent", _UNIT_FACTOR), ("", _UNIT_FACTOR), ("ratio", Decimal(100))),
         frozenset({"error", "errors", "failure", "failures", "failing", "failed"}),
-        lambda selector: f"100 * {errors(selector, '5m', BY_CONTRACT)}",
-        is_measured=True, least=Decimal(0), most=Decimal(100),
+        lambda selector: f"100 * {build_error_ratio(selector, '5m', BY_CONTRACT)}",
+        is_measured=True, minimum=Decimal(0), most=Decimal(100),
     ),
     "latency_p99_ms": Signal(
         "IntegrationLatency", "latency p99", "ms",
-        (("ms", _ONE), ("milliseconds", _ONE), ("", _ONE), ("s", Decimal(1000)), ("seconds", Decimal(1000))),
+        (("ms", _UNIT_FACTOR), ("milliseconds", _UNIT_FACTOR), ("", _UNIT_FACTOR), ("s", Decimal(1000)), ("seconds", Decimal(1000))),
         frozenset({"latency", "p99", "slow", "slower", "duration"}),
-        _latency,
-        is_measured=True, least=Decimal(SHORTEST_MS), most=Decimal(LONGEST_MS),
+        _build_latency_query,
+        is_measured=True, minimum=Decimal(MIN_BUCKET_MS), most=Decimal(MAX_BUCKET_MS),
     ),
     "circuit_open": Signal(
         "IntegrationCircuitOpen", "open circuit breaker", "", (),
         frozenset({"circuit", "breaker", "breakers"}),
-        _breakers,
-        least=Decimal(0), most=Decimal(1),
+        _build_breaker_query,
+        minimum=Decimal(0), most=Decimal(1),
     ),
     "dlq_depth": Signal(
         "IntegrationDeadLetters", "dead letters", "", (),
-        frozenset({"dlq", "dead", "deadletter", "deadletters"}), _dead_letters, least=Decimal(0),
+        frozenset({"dlq", "dead", "deadletter", "deadletters"}), _build_dead_letter_query, minimum=Decimal(0),
     ),
     "consumer_lag": Signal(
-        "IntegrationConsumerLag", "consumer lag", "", (), frozenset({"lag", "lagging", "backlog"}), least=Decimal(0),
-        also_computed=_lag,
+        "IntegrationConsumerLag", "consumer lag", "", (), frozenset({"lag", "lagging", "backlog"}), minimum=Decimal(0),
+        also_computed=_build_lag_query,
     ),
 }  # fmt: skip
 """The metrics of the template, by the end of their names."""
@@ -118,14 +124,14 @@ SYNTHETIC_CHECK = Signal(
     "synthetic check",
     words=frozenset({"synthetic", "check", "checks", "available", "unavailable", "down", "unreachable"}),
     computed=lambda selector: _hold(f"min {BY_CONTRACT}", f"registry_synthetic_check_up{selector}"),
-    least=Decimal(0),
+    minimum=Decimal(0),
     most=Decimal(1),
 )
 """The results of the registry's own requests to the provider."""
 CUSTOM = Signal("IntegrationMetric", "")
 
 
-def signal_of(name: str) -> Signal:
+def find_signal(name: str) -> Signal:
     """Return the kind of a metric. Names that the template doesn't have are used as services export them."""
     if not name.startswith("integration_"):
         return CUSTOM

@@ -6,7 +6,7 @@ from ..record import DesignRecord
 
 
 @dataclass(frozen=True, slots=True)
-class Place:
+class MonitoredEnvironment:
     """An environment."""
 
     slug: str
@@ -21,7 +21,7 @@ class Subject:
     name: str
     version: str
     record: DesignRecord
-    environments: tuple[Place, ...]
+    environments: tuple[MonitoredEnvironment, ...]
     url: str
     """The registry's public URL, without a slash at the end."""
     has_shared_slack_secret: bool = True

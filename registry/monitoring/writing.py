@@ -7,12 +7,12 @@ mappings, lists and scalars, so the `json` library writes the scalars here: JSON
 import json
 from typing import Any
 
-__all__ = ["comment", "literal", "template", "yaml_text"]
+__all__ = ["dump_yaml", "escape_template", "format_comment", "format_literal"]
 
 _encode = json.JSONEncoder(ensure_ascii=False).encode
 
 
-def yaml_text(value: dict[str, Any] | list[Any], indent: str = "") -> str:
+def dump_yaml(value: dict[str, Any] | list[Any], indent: str = "") -> str:
     """Return a mapping or list that isn't empty. Keys must be plain words."""
     lines: list[str] = []
     _write(value, indent, indent, lines)
@@ -23,25 +23,25 @@ def _write(value: Any, first: str, indent: str, lines: list[str]) -> None:
     """Add the lines. The first one begins with `first`, because it may follow the dash of a list."""
     deeper = f"{indent}  "
     if isinstance(value, list):
-        for each in value:
-            if isinstance(each, dict | list) and each:
-                _write(each, f"{first}- ", deeper, lines)
+        for element in value:
+            if isinstance(element, dict | list) and element:
+                _write(element, f"{first}- ", deeper, lines)
             else:
-                lines.append(f"{first}- {literal(each)}\n")
+                lines.append(f"{first}- {format_literal(element)}\n")
             first = indent
         return
-    for key, each in value.items():
-        if each.__class__ is str and each.isprintable() and '"' not in each and "\\" not in each:
-            lines.append(f'{first}{key}: "{each}"\n')  # nearly all values, without a call for each
-        elif not each or not isinstance(each, dict | list):
-            lines.append(f"{first}{key}: {literal(each)}\n")
+    for key, child in value.items():
+        if child.__class__ is str and child.isprintable() and '"' not in child and "\\" not in child:
+            lines.append(f'{first}{key}: "{child}"\n')  # nearly all values, without a call for each
+        elif not child or not isinstance(child, dict | list):
+            lines.append(f"{first}{key}: {format_literal(child)}\n")
         else:
             lines.append(f"{first}{key}:\n")
-            _write(each, deeper, deeper, lines)
+            _write(child, deeper, deeper, lines)
         first = indent
 
 
-def literal(value: Any) -> str:
+def format_literal(value: Any) -> str:
     """Return a scalar, or an empty list or mapping, in one line. Characters that can't be printed are escaped."""
     if isinstance(value, str) and value.isprintable():
         if '"' in value:
@@ -49,20 +49,20 @@ def literal(value: Any) -> str:
         if "\\" not in value:
             return f'"{value}"'
     text = _encode(value)
-    return text if text.isprintable() else "".join(map(_printable, text))
+    return text if text.isprintable() else "".join(map(_escape_unprintable, text))
 
 
-def _printable(character: str) -> str:
+def _escape_unprintable(character: str) -> str:
     if character.isprintable():
         return character
     return f"\\u{ord(character):04x}" if ord(character) < 0x10000 else f"\\U{ord(character):08x}"
 
 
-def comment(text: str, indent: str = "") -> str:
+def format_comment(text: str, indent: str = "") -> str:
     """Return a text as a comment of one line."""
-    return f"{indent}# {''.join(each if each.isprintable() else ' ' for each in text)}\n"
+    return f"{indent}# {''.join(char if char.isprintable() else ' ' for char in text)}\n"
 
 
-def template(text: str) -> str:
+def escape_template(text: str) -> str:
     """Escape a text for Go templates, which Prometheus and Alertmanager run: `{{` must not begin an action."""
     return text.replace("{", '{{"{"}}')

@@ -5,81 +5,98 @@ from collections.abc import Callable
 from pathlib import Path
 
 from ...record.findings import Severity
-from ..base import Contract, Dialect, Rendering, Settings, besides, rendered, speaking
+from ..base import Contract, Dialect, Rendering, Settings, build_rendering, list_non_contract_losses, split_supported
 from . import values
 from .values import Values
 
 
-def _module(name: str, label: str, ending: str, read: Callable[[Contract], Values], how: str) -> Dialect:
+def _make_dialect(name: str, label: str, ending: str, read: Callable[[Contract], Values], how: str) -> Dialect:
     def write(settings: Settings) -> Rendering:
-        found, left = speaking(settings, name, lambda each: each.speaks_http)
+        contracts, skipped = split_supported(settings, name, lambda contract: contract.speaks_http)
         # The table only contains slugs, numbers and booleans, so it can't end the literal around it.
-        table = json.dumps({each.name: read(each) for each in found}, indent=2)
+        table = json.dumps({contract.name: read(contract) for contract in contracts}, indent=2)
         source = Path(__file__).with_name(f"{name}{ending}.txt").read_text().replace("TABLE", table)
-        return rendered(source, [loss for each in found for loss in each.finish(name)], left, besides(settings))
+        return build_rendering(
+            source,
+            [loss for contract in contracts for loss in contract.finish(name)],
+            skipped,
+            list_non_contract_losses(settings),
+        )
 
     return Dialect(name, label, ending, "text/plain", "restart", how, write)
 
 
-def _got(contract: Contract) -> Values:
+def _read_for_got(contract: Contract) -> Values:
     contract.lose_breaker_and_limits()
-    found = values.retries(contract, sees_methods=True)
-    if 413 in found["statuses"]:
+    retry_values = values.read_retries(contract, sees_methods=True)
+    if 413 in retry_values["statuses"]:
         contract.lose("retry.retry_on_statuses", "Retries 413 only if the response has Retry-After.", Severity.HINT)
-    return found | values.timeouts(contract, "connectMs", "readMs", "attemptMs", "totalMs")
+    return retry_values | values.read_timeouts(contract, "connectMs", "readMs", "attemptMs", "totalMs")
 
 
-def _axios(contract: Contract) -> Values:
+def _read_for_axios(contract: Contract) -> Values:
     contract.lose_breaker_and_limits()
     contract.lose("retry.attempt_timeout_ms", "Once the response has started, it applies to pauses.", Severity.HINT)
-    return values.retries(contract, sees_methods=True) | values.timeouts(contract, "attemptMs", "totalMs")
+    return values.read_retries(contract, sees_methods=True) | values.read_timeouts(contract, "attemptMs", "totalMs")
 
 
-def _cockatiel(contract: Contract) -> Values:
+def _read_for_cockatiel(contract: Contract) -> Values:
     contract.lose_part("rate_limit", "Has no rate limit.")
-    found = values.retries(contract) | values.timeouts(contract, "attemptMs", "totalMs") | values.breaker(contract)
-    if "failurePercent" in found:
+    options = (
+        values.read_retries(contract)
+        | values.read_timeouts(contract, "attemptMs", "totalMs")
+        | values.read_breaker(contract)
+    )
+    if "failurePercent" in options:
         contract.lose("circuit_breaker.window_seconds", "The window only moves on with calls.", Severity.HINT)
-    if found.pop("halfOpenCalls", 1) != 1:
+    if options.pop("halfOpenCalls", 1) != 1:
         contract.lose("circuit_breaker.half_open_calls", "One trial call.")
-    return found
+    return options
 
 
-def _tenacity(contract: Contract) -> Values:
+def _read_for_tenacity(contract: Contract) -> Values:
     contract.lose_breaker_and_limits()
     contract.lose("timeouts.total_ms", "Starts no attempt after it; the last one may end later.", Severity.HINT)
-    return values.retries(contract) | values.timeouts(contract, "totalMs")
+    return values.read_retries(contract) | values.read_timeouts(contract, "totalMs")
 
 
-def _failsafe(contract: Contract) -> Values:
-    found = values.retries(contract) | values.timeouts(contract, "attemptMs", "totalMs")
-    return found | values.breaker(contract) | values.limits(contract)
+def _read_for_failsafe(contract: Contract) -> Values:
+    options = values.read_retries(contract) | values.read_timeouts(contract, "attemptMs", "totalMs")
+    return options | values.read_breaker(contract) | values.read_limits(contract)
 
 
-def _gobreaker(contract: Contract) -> Values:
+def _read_for_gobreaker(contract: Contract) -> Values:
     contract.lose_part("rate_limit", "Has no rate limit.")
-    return values.retries(contract) | values.timeouts(contract, "attemptMs", "totalMs") | values.breaker(contract)
+    return (
+        values.read_retries(contract)
+        | values.read_timeouts(contract, "attemptMs", "totalMs")
+        | values.read_breaker(contract)
+    )
 
 
 GO_CALL = "Put it into a package, and call resilience.Do(ctx, contract, send). send returns the status of the response."
-GOT = _module("got", "got (Node.js)", ".mjs", _got, "Import it, and call got(url, options(contract)).")
-AXIOS_RETRY = _module(
-    "axios-retry", "axios-retry (Node.js)", ".mjs", _axios, "Import it. client(contract) returns an axios instance."
+GOT = _make_dialect("got", "got (Node.js)", ".mjs", _read_for_got, "Import it, and call got(url, options(contract)).")
+AXIOS_RETRY = _make_dialect(
+    "axios-retry",
+    "axios-retry (Node.js)",
+    ".mjs",
+    _read_for_axios,
+    "Import it. client(contract) returns an axios instance.",
 )
-COCKATIEL = _module(
+COCKATIEL = _make_dialect(
     "cockatiel",
     "cockatiel (Node.js)",
     ".mjs",
-    _cockatiel,
+    _read_for_cockatiel,
     "Import it, and call policies[contract].execute(({ signal }) => fetch(url, { signal })).",
 )
-TENACITY = _module(
+TENACITY = _make_dialect(
     "tenacity",
     "tenacity (Python)",
     ".py",
-    _tenacity,
+    _read_for_tenacity,
     "Import it, and use @tenacity.retry(**arguments(contract, httpx.TransportError)) on a function that returns a "
     "response.",
 )
-FAILSAFE_GO = _module("failsafe-go", "failsafe-go (Go)", ".go", _failsafe, GO_CALL)
-GOBREAKER = _module("gobreaker", "gobreaker and backoff (Go)", ".go", _gobreaker, GO_CALL)
+FAILSAFE_GO = _make_dialect("failsafe-go", "failsafe-go (Go)", ".go", _read_for_failsafe, GO_CALL)
+GOBREAKER = _make_dialect("gobreaker", "gobreaker and backoff (Go)", ".go", _read_for_gobreaker, GO_CALL)

@@ -4,7 +4,7 @@ from typing import Any
 
 from ...record.findings import Severity
 from ..base import ONLY_SAFE, Contract
-from ..parts import breaker_of, take_limit
+from ..parts import take_breaker, take_limit
 
 Values = dict[str, Any]
 RANDOM_SHARES = {"full": 1, "equal": 0.5}
@@ -16,7 +16,7 @@ TIMEOUTS = {
 }
 
 
-def retries(contract: Contract, *, sees_methods: bool = False) -> Values:
+def read_retries(contract: Contract, *, sees_methods: bool = False) -> Values:
     """`delaysMs` has the longest wait before each retry, and `jitter` is the share of it that is random."""
     count, waits = contract.take_retries(), contract.take("retry.delays_ms") or [0]
     if count:
@@ -27,25 +27,25 @@ def retries(contract: Contract, *, sees_methods: bool = False) -> Values:
         "jitter": RANDOM_SHARES.get(contract.take("retry.jitter"), 0),
         "statuses": contract.statuses,
         "networkErrors": contract.on_network_errors,
-        **({"idempotent": bool(contract.look("idempotent"))} if sees_methods else {}),
+        **({"idempotent": bool(contract.peek("idempotent"))} if sees_methods else {}),
     }
 
 
-def timeouts(contract: Contract, *supported: str) -> Values:
+def read_timeouts(contract: Contract, *supported: str) -> Values:
     for name, path in TIMEOUTS.items():
         if name not in supported:
             contract.lose(path, "Set it on your HTTP client.", Severity.HINT)
     return {name: ms for name in supported if (ms := contract.take(TIMEOUTS[name]))}
 
 
-def breaker(contract: Contract) -> Values:
+def read_breaker(contract: Contract) -> Values:
     if contract.take_forced() == "open":
         return {"forcedOpen": True}
     names = ("failurePercent", "minimumCalls", "windowSeconds", "openSeconds", "halfOpenCalls")
-    return dict(zip(names, breaker_of(contract) or (), strict=False))
+    return dict(zip(names, take_breaker(contract) or (), strict=False))
 
 
-def limits(contract: Contract) -> Values:
+def read_limits(contract: Contract) -> Values:
     names = {"perSecond": "burst_per_second", "perMinute": "requests_per_minute", "perDay": "daily_quota"}
     counting = "Each process counts separately, in fixed periods."
     return {name: limit for name, field in names.items() if (limit := take_limit(contract, field, counting))}

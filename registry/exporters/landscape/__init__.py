@@ -1,10 +1,10 @@
 """The landscape map of systems and their integrations. Graphviz calculates the layout in a child process."""
 
-from .graph import Agreement, Contract, Event, Graph, Link, Party, Place, System, Topic, graph_of
-from .graphviz import Layout, NotArranged, TimedOut, arrange
-from .parts import around_team, nearest, teams_graph
-from .picture import landscape_mermaid, landscape_svg, question
-from .reach import Reach, blast_radius, systems_of
+from .graph import Agreement, Contract, Event, Graph, Link, Party, Place, System, Topic, build_graph
+from .graphviz import Layout, LayoutError, LayoutTimeout, arrange
+from .parts import build_teams_graph, focus_on_team, select_nearest
+from .picture import build_layout_request, render_landscape_svg, write_landscape_mermaid
+from .reach import Reach, filter_systems, find_blast_radius
 
 __all__ = [
     "Agreement",
@@ -12,22 +12,22 @@ __all__ = [
     "Event",
     "Graph",
     "Layout",
+    "LayoutError",
+    "LayoutTimeout",
     "Link",
-    "NotArranged",
     "Party",
     "Place",
     "Reach",
     "System",
-    "TimedOut",
     "Topic",
-    "around_team",
     "arrange",
-    "blast_radius",
-    "graph_of",
-    "landscape_mermaid",
-    "landscape_svg",
-    "nearest",
-    "question",
-    "systems_of",
-    "teams_graph",
+    "build_graph",
+    "build_layout_request",
+    "build_teams_graph",
+    "filter_systems",
+    "find_blast_radius",
+    "focus_on_team",
+    "render_landscape_svg",
+    "select_nearest",
+    "write_landscape_mermaid",
 ]

@@ -7,7 +7,19 @@ from typing import Literal
 
 from ...record import labels
 
-__all__ = ["LEVELS", "Agreement", "Contract", "Event", "Graph", "Link", "Party", "Place", "System", "Topic", "graph_of"]
+__all__ = [
+    "LEVELS",
+    "Agreement",
+    "Contract",
+    "Event",
+    "Graph",
+    "Link",
+    "Party",
+    "Place",
+    "System",
+    "Topic",
+    "build_graph",
+]
 
 LEVELS = ("low", "medium", "high", "critical")
 HANDED_OVER = ("amqp", "file")
@@ -93,7 +105,7 @@ class Link:
     agreements: tuple[Agreement, ...]
 
     @property
-    def needs(self) -> tuple[str, str]:
+    def dependency(self) -> tuple[str, str]:
         """The dependent place and the place it depends on. Callers depend on what they call, and readers on what they
         read.
         """
@@ -102,13 +114,13 @@ class Link:
     @property
     def state(self) -> str:
         """The most advanced state of the integrations. For example, one active integration makes the line active."""
-        states = {each.state for each in self.agreements}
-        return next((each for each in ("active", "deprecated", "proposed", "retired") if each in states), "active")
+        states = {agreement.state for agreement in self.agreements}
+        return next((state for state in ("active", "deprecated", "proposed", "retired") if state in states), "active")
 
     @property
     def criticality(self) -> str:
         """The highest criticality of the integrations."""
-        return highest(each.criticality for each in self.agreements)
+        return max_criticality(agreement.criticality for agreement in self.agreements)
 
     @property
     def words(self) -> str:
@@ -127,67 +139,67 @@ class Graph:
 
     def only(self, keys: set[str]) -> "Graph":
         """Return the part of the map with these places."""
-        kept = {key: place for key, place in self.places.items() if key in keys}
-        links = tuple(each for each in self.links if each.start in kept and each.end in kept)
-        return Graph(kept, links, self.teams)
+        places = {key: place for key, place in self.places.items() if key in keys}
+        links = tuple(link for link in self.links if link.start in places and link.end in places)
+        return Graph(places, links, self.teams)
 
 
-def highest(levels: Iterable[str]) -> str:
+def max_criticality(levels: Iterable[str]) -> str:
     """Return the highest criticality."""
-    return max(levels, key=lambda each: LEVELS.index(each) if each in LEVELS else -1, default="")
+    return max(levels, key=lambda level: LEVELS.index(level) if level in LEVELS else -1, default="")
 
 
-def graph_of(agreements: Iterable[Agreement], systems: Iterable[System] = ()) -> Graph:
+def build_graph(agreements: Iterable[Agreement], systems: Iterable[System] = ()) -> Graph:
     """Return the map of these integrations, in which each system occurs once."""
-    found = list(agreements)
-    known = {each.slug: each for each in systems}
+    all_agreements = list(agreements)
+    catalog = {system.slug: system for system in systems}
     lines: dict[tuple[str, str, Literal["call", "message"]], dict[str, dict[str, Agreement]]] = {}
-    for agreement in found:
-        for start, end, kind, protocol in _lines(agreement):
+    for agreement in all_agreements:
+        for start, end, kind, protocol in _iter_lines(agreement):
             if start != end:
                 lines.setdefault((start, end, kind), {}).setdefault(protocol, {})[agreement.slug] = agreement
-    links = tuple(_link(*key, by_protocol) for key, by_protocol in sorted(lines.items()))
-    teams = {each.team: each.team_name for each in known.values() if each.team}
-    return Graph(_places(found, links, known), links, teams)
+    links = tuple(_build_link(*key, by_protocol) for key, by_protocol in sorted(lines.items()))
+    teams = {system.team: system.team_name for system in catalog.values() if system.team}
+    return Graph(_build_places(all_agreements, links, catalog), links, teams)
 
 
-def _link(
+def _build_link(
     start: str, end: str, kind: Literal["call", "message"], by_protocol: Mapping[str, Mapping[str, Agreement]]
 ) -> Link:
-    agreements = {slug: each for found in by_protocol.values() for slug, each in found.items()}
-    ordered = tuple(sorted(agreements.values(), key=lambda each: each.name))
+    agreements = {slug: agreement for by_slug in by_protocol.values() for slug, agreement in by_slug.items()}
+    ordered = tuple(sorted(agreements.values(), key=lambda agreement: agreement.name))
     return Link(start, end, kind, tuple(sorted(filter(None, by_protocol))), ordered)
 
 
-def _lines(agreement: Agreement) -> Iterator[tuple[str, str, Literal["call", "message"], str]]:
+def _iter_lines(agreement: Agreement) -> Iterator[tuple[str, str, Literal["call", "message"], str]]:
     """Yield the lines of an integration: its calls, and its messages from and to their topics."""
-    producers = {each.producer for each in agreement.topics}
+    producers = {topic.producer for topic in agreement.topics}
     for contract in agreement.contracts:
         consumer, provider = contract.consumer, contract.provider
         if not consumer or not provider or (contract.protocol == "amqp" and provider in producers):
             continue  # messages of this contract use its provider's topic
-        words = labels.format_choice(contract.protocol) if contract.protocol else ""
+        label = labels.format_choice(contract.protocol) if contract.protocol else ""
         if contract.protocol in HANDED_OVER:
-            yield provider, consumer, "message", words
+            yield provider, consumer, "message", label
         else:
-            yield consumer, provider, "call", words
-    for topic in living_topics(agreement):
+            yield consumer, provider, "call", label
+    for topic in list_live_topics(agreement):
         if topic.producer:
-            yield topic.producer, topic_key(topic), "message", ""
-        for reader in readers(topic, agreement):
-            yield topic_key(topic), reader, "message", ""
+            yield topic.producer, get_topic_key(topic), "message", ""
+        for reader in list_readers(topic, agreement):
+            yield get_topic_key(topic), reader, "message", ""
     for event in agreement.events if not agreement.topics else ():
         for reader in event.consumers if event.publisher else ():
             yield event.publisher, reader, "message", "events"
 
 
-def living_topics(agreement: Agreement) -> list[Topic]:
+def list_live_topics(agreement: Agreement) -> list[Topic]:
     """Return the topics that are not only used for failed messages."""
-    dead = {each.dead_letter for each in agreement.topics}
-    return [each for each in agreement.topics if each.name and each.name not in dead]
+    dead_letter_names = {topic.dead_letter for topic in agreement.topics}
+    return [topic for topic in agreement.topics if topic.name and topic.name not in dead_letter_names]
 
 
-def topic_key(topic: Topic) -> str:
+def get_topic_key(topic: Topic) -> str:
     """Return the key of a topic, which is the same in all records that name it on the same broker.
 
     Keys of topics contain a space, which slugs of systems cannot.
@@ -195,39 +207,45 @@ def topic_key(topic: Topic) -> str:
     return f"topic {topic.broker} {topic.name}"
 
 
-def readers(topic: Topic, agreement: Agreement) -> list[str]:
+def list_readers(topic: Topic, agreement: Agreement) -> list[str]:
     """Return the readers of a topic: the consumers of its events, or else the consumers of the integration."""
-    own = [each for each in agreement.events if not each.publisher or each.publisher == (topic.producer or "")]
-    named = [each for each in own if each.name.split(".")[0].lower() in topic.name.lower()]
-    rivals = [each for each in living_topics(agreement) if each.producer == topic.producer]
-    carried = own if len(rivals) < 2 or not named else named
+    producer_events = [
+        event for event in agreement.events if not event.publisher or event.publisher == (topic.producer or "")
+    ]
+    matching = [event for event in producer_events if event.name.split(".")[0].lower() in topic.name.lower()]
+    producer_topics = [candidate for candidate in list_live_topics(agreement) if candidate.producer == topic.producer]
+    carried = producer_events if len(producer_topics) < 2 or not matching else matching
     systems = [system for event in carried for system in event.consumers]
     if not agreement.events:
-        systems = [each.system for each in agreement.parties if each.role == "consumer"]
-    return [each for each in dict.fromkeys(systems) if each and each != topic.producer]
+        systems = [party.system for party in agreement.parties if party.role == "consumer"]
+    return [system for system in dict.fromkeys(systems) if system and system != topic.producer]
 
 
-def _places(found: list[Agreement], links: tuple[Link, ...], known: Mapping[str, System]) -> dict[str, Place]:
-    teams = {each.system: each.team for agreement in found for each in agreement.parties if each.team}
+def _build_places(
+    agreements: list[Agreement], links: tuple[Link, ...], catalog: Mapping[str, System]
+) -> dict[str, Place]:
+    teams = {party.system: party.team for agreement in agreements for party in agreement.parties if party.team}
     levels: dict[str, list[str]] = defaultdict(list)
     for link in links:
         for key in (link.start, link.end):
             levels[key].append(link.criticality)
-    for agreement in found:
+    for agreement in agreements:
         for party in agreement.parties:
             if party.system:
                 levels[party.system].append(agreement.criticality)
     places = {}
-    declared = {topic_key(topic): topic for agreement in reversed(found) for topic in living_topics(agreement)}
+    declared = {
+        get_topic_key(topic): topic for agreement in reversed(agreements) for topic in list_live_topics(agreement)
+    }
     for key, criticalities in sorted(levels.items()):
         if key in declared:
             topic = declared[key]
-            producer = known.get(topic.producer)
+            producer = catalog.get(topic.producer)
             team = (producer.team if producer else "") or teams.get(topic.producer, "")
-            places[key] = Place(key, "topic", topic.name, team, highest(criticalities))
+            places[key] = Place(key, "topic", topic.name, team, max_criticality(criticalities))
         else:
-            system = known.get(key)
+            system = catalog.get(key)
             team = (system.team if system else "") or teams.get(key, "")
             title = system.name if system else key
-            places[key] = Place(key, "system", title, team, highest(criticalities), system is not None, key)
+            places[key] = Place(key, "system", title, team, max_criticality(criticalities), system is not None, key)
     return places

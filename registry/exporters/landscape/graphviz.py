@@ -7,18 +7,18 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
-__all__ = ["Layout", "NotArranged", "TimedOut", "arrange"]
+__all__ = ["Layout", "LayoutError", "LayoutTimeout", "arrange"]
 
-SECONDS = 10.0
+TIMEOUT_SECONDS = 10.0
 CHILD = Path(__file__).with_name("dot.py")
 Point = tuple[float, float]
 
 
-class NotArranged(Exception):
+class LayoutError(Exception):
     """Graphviz failed, or found no layout in time."""
 
 
-class TimedOut(NotArranged):
+class LayoutTimeout(LayoutError):
     """Graphviz found no layout in time."""
 
 
@@ -34,23 +34,23 @@ class Layout:
     lines: dict[str, list[Point]]
 
     @classmethod
-    def read(cls, answer: dict[str, Any]) -> "Layout":
+    def read(cls, output: dict[str, Any]) -> "Layout":
         """Read a result of `arrange`, which may come from the cache."""
-        lines = {key: [(x, y) for x, y in curve] for key, curve in answer["lines"].items()}
-        nodes = {key: (x, y) for key, (x, y) in answer["nodes"].items()}
-        groups = {key: (a, b, c, d) for key, (a, b, c, d) in answer["groups"].items()}
-        width, height = answer["size"]
+        lines = {key: [(x, y) for x, y in curve] for key, curve in output["lines"].items()}
+        nodes = {key: (x, y) for key, (x, y) in output["nodes"].items()}
+        groups = {key: (a, b, c, d) for key, (a, b, c, d) in output["groups"].items()}
+        width, height = output["size"]
         return cls((width, height), nodes, groups, lines)
 
 
-def arrange(question: str, *, seconds: float = SECONDS) -> dict[str, Any]:
+def arrange(request: str, *, timeout: float = TIMEOUT_SECONDS) -> dict[str, Any]:
     """Calculate the layout for JSON with `nodes` (id, width, height, group), `lines` (id, start, end) and `groups`."""
     command = [sys.executable, "-I", str(CHILD)]
     try:
-        done = subprocess.run(command, input=question, capture_output=True, text=True, timeout=seconds, check=False)
+        process = subprocess.run(command, input=request, capture_output=True, text=True, timeout=timeout, check=False)
     except subprocess.TimeoutExpired as error:
-        raise TimedOut(f"took more than {seconds} s") from error
-    if done.returncode:
-        raise NotArranged(f"ended with {done.returncode}: {done.stderr[-500:]}")
-    answer: dict[str, Any] = json.loads(done.stdout)
-    return answer
+        raise LayoutTimeout(f"took more than {timeout} s") from error
+    if process.returncode:
+        raise LayoutError(f"ended with {process.returncode}: {process.stderr[-500:]}")
+    output: dict[str, Any] = json.loads(process.stdout)
+    return output

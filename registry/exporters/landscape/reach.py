@@ -6,7 +6,7 @@ from dataclasses import dataclass
 
 from .graph import Agreement, Graph, Link, Place
 
-__all__ = ["Reach", "blast_radius", "systems_of"]
+__all__ = ["Reach", "filter_systems", "find_blast_radius"]
 
 
 @dataclass(frozen=True, slots=True)
@@ -19,7 +19,7 @@ class Reach:
     agreements: tuple[Agreement, ...]
 
 
-def blast_radius(graph: Graph, key: str, *, backwards: bool = False) -> dict[str, Reach]:
+def find_blast_radius(graph: Graph, key: str, *, backwards: bool = False) -> dict[str, Reach]:
     """Return the systems and topics that depend on `key`, directly or through others, the nearest first.
 
     With `backwards`, return those that `key` depends on. Topics do not count as separate steps.
@@ -28,33 +28,33 @@ def blast_radius(graph: Graph, key: str, *, backwards: bool = False) -> dict[str
         return {}
     arrivals: dict[str, list[tuple[str, Link]]] = defaultdict(list)
     for link in graph.links:
-        needy, needed = reversed(link.needs) if backwards else link.needs
-        arrivals[needed].append((needy, link))
+        dependent, dependency = reversed(link.dependency) if backwards else link.dependency
+        arrivals[dependency].append((dependent, link))
     reached = {key: Reach(graph.places[key], 0, None, ())}
-    now = deque([key])
-    later: deque[str] = deque()
-    while now:
-        at = now.popleft()
-        for needy, link in arrivals[at]:
-            if needy not in reached:
-                reached[needy] = _reached(graph.places[needy], reached[at], link)
-                (now if reached[needy].place.kind == "topic" else later).append(needy)
-        if not now:
-            now, later = later, deque()
+    current_level = deque([key])
+    next_level: deque[str] = deque()
+    while current_level:
+        current = current_level.popleft()
+        for dependent, link in arrivals[current]:
+            if dependent not in reached:
+                reached[dependent] = _build_reach(graph.places[dependent], reached[current], link)
+                (current_level if reached[dependent].place.kind == "topic" else next_level).append(dependent)
+        if not current_level:
+            current_level, next_level = next_level, deque()
     del reached[key]
-    return dict(sorted(reached.items(), key=lambda each: each[1].steps))
+    return dict(sorted(reached.items(), key=lambda entry: entry[1].steps))
 
 
-def _reached(place: Place, before: Reach, link: Link) -> Reach:
+def _build_reach(place: Place, previous: Reach, link: Link) -> Reach:
     is_topic = place.kind == "topic"
-    through = before.through if before.place.kind == "topic" else before.place
+    through = previous.through if previous.place.kind == "topic" else previous.place
     agreements = link.agreements
-    if before.place.kind == "topic":
-        shared = {each.slug for each in before.agreements}
-        agreements = tuple(each for each in link.agreements if each.slug in shared) or link.agreements
-    return Reach(place, before.steps + (not is_topic), through, agreements)
+    if previous.place.kind == "topic":
+        shared = {agreement.slug for agreement in previous.agreements}
+        agreements = tuple(agreement for agreement in link.agreements if agreement.slug in shared) or link.agreements
+    return Reach(place, previous.steps + (not is_topic), through, agreements)
 
 
-def systems_of(reached: Mapping[str, Reach]) -> list[Reach]:
+def filter_systems(reached: Mapping[str, Reach]) -> list[Reach]:
     """Return only the systems, without topics."""
-    return [each for each in reached.values() if each.place.kind == "system"]
+    return [reach for reach in reached.values() if reach.place.kind == "system"]

@@ -9,11 +9,11 @@ from dataclasses import dataclass
 from itertools import chain
 
 from ...record import DesignRecord
-from .cells import Written, heading, lines, listed, table
-from .contracts import contracts
-from .sections import consistency, events, monitoring, overview, testing, topology
+from .cells import RawMarkdown, join_list, write_heading, write_lines, write_table
+from .contracts import write_contracts
+from .sections import write_consistency, write_events, write_monitoring, write_overview, write_testing, write_topology
 
-__all__ = ["Cover", "HistoryRow", "SignatureRow", "markdown"]
+__all__ = ["Cover", "HistoryRow", "SignatureRow", "write_markdown"]
 
 
 @dataclass(frozen=True, slots=True)
@@ -51,40 +51,40 @@ class Cover:
     slug: str = "integration"
 
 
-def markdown(record: DesignRecord, cover: Cover) -> str:
+def write_markdown(record: DesignRecord, cover: Cover) -> str:
     """Return the whole document, ending with a newline."""
     blocks = chain(
-        _cover(record, cover),
-        overview(record, cover.name),
-        topology(record),
-        contracts(record),
-        events(record),
-        consistency(record),
-        testing(record),
-        monitoring(record),
-        _approval(cover),
+        _write_cover(record, cover),
+        write_overview(record, cover.name),
+        write_topology(record),
+        write_contracts(record),
+        write_events(record),
+        write_consistency(record),
+        write_testing(record),
+        write_monitoring(record),
+        _write_approval(cover),
     )
     return "\n\n".join(block for block in blocks if block) + "\n"
 
 
-def _cover(record: DesignRecord, cover: Cover) -> Iterator[str]:
-    yield heading(1, "Integration Design Document")
-    yield lines(
+def _write_cover(record: DesignRecord, cover: Cover) -> Iterator[str]:
+    yield write_heading(1, "Integration Design Document")
+    yield write_lines(
         ("Project", record.overview.project),
         ("Integration", cover.name),
         ("Version", cover.version),
         ("Date", cover.date),
         ("Author", cover.author),
         ("Status", cover.status),
-        ("Reviewers", listed(cover.reviewers)),
+        ("Reviewers", join_list(cover.reviewers)),
     )
-    yield heading(2, "Document History")
+    yield write_heading(2, "Document History")
     rows = [(row.version, row.date, row.author, row.changes) for row in cover.history]
-    yield table(("Version", "Date", "Author", "Changes"), rows)
+    yield write_table(("Version", "Date", "Author", "Changes"), rows)
 
 
-def _approval(cover: Cover) -> Iterator[str]:
-    yield heading(2, "Approval")
-    empty = Written(" ")
-    rows = [(each.role, each.name or empty, each.date or empty, each.signature or empty) for each in cover.signatures]
-    yield table(("Role", "Name", "Date", "Signature"), rows)
+def _write_approval(cover: Cover) -> Iterator[str]:
+    yield write_heading(2, "Approval")
+    empty = RawMarkdown(" ")
+    rows = [(row.role, row.name or empty, row.date or empty, row.signature or empty) for row in cover.signatures]
+    yield write_table(("Role", "Name", "Date", "Signature"), rows)

@@ -12,7 +12,7 @@ from ...record import DesignRecord
 from ...record.documents import hash_content
 from ..base import CannotExport
 from ..markdown import Cover
-from .blocks import blocks
+from .blocks import split_blocks
 
 LAYOUT = Path(__file__).with_name("document.typ")
 PICTURE = (
@@ -20,8 +20,8 @@ PICTURE = (
 )
 
 
-def pdf(record: DesignRecord, cover: Cover) -> bytes:
-    document = asdict(cover) | {"hash": hash_content(record), "blocks": list(map(asdict, blocks(record, cover)))}
+def write_pdf(record: DesignRecord, cover: Cover) -> bytes:
+    document = asdict(cover) | {"hash": hash_content(record), "blocks": list(map(asdict, split_blocks(record, cover)))}
     try:
         return _compile(LAYOUT.read_bytes(), sys_inputs={"document": json.dumps(document)}, pdf_standards=["a-2b"])
     except typst.TypstError as error:
@@ -30,18 +30,18 @@ def pdf(record: DesignRecord, cover: Cover) -> bytes:
         raise CannotExport(f"The PDF can't be written: {error.message}.", fix) from None
 
 
-def png(svg: str) -> bytes:
+def render_png(svg: str) -> bytes:
     """Return a diagram as a picture with the width of a page."""
     return _compile(PICTURE, sys_inputs={"svg": svg}, format="png", ppi=220)
 
 
 def _compile(source: bytes, **options: Any) -> bytes:
-    made = typst.compile(source, None, font_paths=_fonts(), **options)
-    assert isinstance(made, bytes)
-    return made
+    output = typst.compile(source, None, font_paths=_load_fonts(), **options)
+    assert isinstance(output, bytes)
+    return output
 
 
 @cache
-def _fonts() -> typst.Fonts:
+def _load_fonts() -> typst.Fonts:
     """The fonts of Typst cover Latin, Greek and Cyrillic. The system's fonts are used for other scripts."""
     return typst.Fonts()

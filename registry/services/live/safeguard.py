@@ -11,7 +11,7 @@ from registry.errors import DomainError
 from registry.models import Alert, Release, TrafficMinute
 from registry.models.alerts import REPEATED_WITHIN
 from registry.monitoring import Subject
-from registry.monitoring.routes import plan
+from registry.monitoring.routes import build_plan
 from registry.monitoring.signals import SIGNALS, SYNTHETIC_CHECK
 from registry.services import locks
 from registry.services.live import releases
@@ -79,8 +79,8 @@ def _find_delays(release: Release) -> dict[str, timedelta]:
     """Return, by the name of an alert, how long its condition has at least lasted when it starts."""
     subject = Subject(slug="", name="", version="", record=release.revision.record, environments=(), url="")
     delays: dict[str, timedelta] = {}
-    for alert in plan(subject).alerts:
-        delay = timedelta(seconds=alert.lasting)
+    for alert in build_plan(subject).alerts:
+        delay = timedelta(seconds=alert.for_seconds)
         delays[alert.name] = min(delay, delays.get(alert.name, delay))
     return delays
 

@@ -13,7 +13,7 @@ from django.db.models.functions import Cast
 
 from registry import monitoring
 from registry.models import Environment, Integration
-from registry.monitoring import Place, Subject
+from registry.monitoring import MonitoredEnvironment, Subject
 from registry.record import SECTIONS, DesignRecord
 from registry.record.upgrades import upgrade
 
@@ -58,9 +58,9 @@ def _in_force(slug: str) -> Any:
     return (found.filter(slug=slug) if slug else found).order_by("slug")
 
 
-def _places() -> tuple[Place, ...]:
+def _places() -> tuple[MonitoredEnvironment, ...]:
     found = Environment.objects.order_by("slug").values_list("slug", "is_production")
-    return tuple(Place(slug, is_production) for slug, is_production in found)
+    return tuple(MonitoredEnvironment(slug, is_production) for slug, is_production in found)
 
 
 @cache

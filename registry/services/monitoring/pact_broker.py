@@ -14,7 +14,7 @@ from redis.exceptions import RedisError
 
 from registry import outgoing_http
 from registry.errors import DomainError
-from registry.exporters.pact import PactFile, pacts
+from registry.exporters.pact import PactFile, build_pacts
 from registry.models import Integration, System, version_of
 from registry.services.monitoring import scenario_results
 from registry.services.monitoring.scenario_results import Reported
@@ -72,7 +72,7 @@ def read(integration: Integration) -> int:
     version = version_of(integration.in_force)
     last, changed = scenario_results.last_results(version), 0
     problems: list[str] = []
-    for file in pacts(version.record):
+    for file in build_pacts(version.record):
         try:
             found = _ask(integration.slug, version.record.testing.pact.broker_url or "", file)
         except NoResult as problem:

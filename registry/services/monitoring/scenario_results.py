@@ -75,7 +75,9 @@ def report(integration: Integration, version: Version, results: Sequence[Reporte
 def titles_of(version: Version) -> list[str]:
     """Return the titles of the version's scenarios, each once, and then those of its Pact files."""
     record = version.record
-    return list(dict.fromkeys([*(each.title for each in record.testing.scenarios if each.title), *pact.titles(record)]))
+    return list(
+        dict.fromkeys([*(each.title for each in record.testing.scenarios if each.title), *pact.list_titles(record)])
+    )
 
 
 def last_results(version: Version) -> dict[str, ScenarioResult]:

@@ -26,9 +26,9 @@ from registry.monitoring.synthetic_requests import (
     Brokers,
     CannotCheck,
     SyntheticRequest,
-    default_path,
-    environments_of,
-    synthetic_request,
+    build_synthetic_request,
+    find_default_path,
+    list_environments,
 )
 from registry.record import DesignRecord
 from registry.services import locks
@@ -84,7 +84,7 @@ def start(
         reading.refuse("secret", "is not the name of a file", "Use letters, digits, dots, hyphens and underscores.")
     reading.done()
     try:
-        synthetic_request(
+        build_synthetic_request(
             held.in_force.record, contract, environment.slug, path, amqp_brokers().get(environment.pk, ())
         )
     except CannotCheck as why:
@@ -126,13 +126,13 @@ def possible(integration: Integration, record: DesignRecord) -> list[Possible]:
     brokers = {key: tuple((name, f"broker:{name}") for name, _ in here) for key, here in brokers.items()}
     found = []
     for contract in record.contracts:
-        for slug in environments_of(contract, list(environments)):
+        for slug in list_environments(contract, list(environments)):
             place, name = environments[slug], contract.name or ""
             check = checks.get((slug, name))
-            path = check.path if check else default_path(contract)
+            path = check.path if check else find_default_path(contract)
             request, why_not = None, ""
             try:
-                request = synthetic_request(record, name, slug, path, brokers.get(place.pk, ()))
+                request = build_synthetic_request(record, name, slug, path, brokers.get(place.pk, ()))
             except CannotCheck as why:
                 why_not = str(why)
             day, month = passed.get(check.pk if check else 0, (None, None))

@@ -17,9 +17,9 @@ from registry.monitoring.synthetic_requests import (
     Brokers,
     CannotCheck,
     SyntheticRequest,
-    next_run,
-    synthetic_request,
-    trigger_of,
+    build_synthetic_request,
+    compute_next_run,
+    get_trigger,
 )
 from registry.probes import Access, Result
 from registry.services.monitoring import synthetic_checks
@@ -76,7 +76,7 @@ def _claim() -> list[tuple[SyntheticCheck, Planned]]:
         brokers = synthetic_checks.amqp_brokers() if found else {}
         claimed = [(check, _planned(check, brokers.get(check.environment_id, ()))) for check in found]
         for check, planned in claimed:
-            check.due_at = next_run(planned.trigger, now, check.pk * GOLDEN_RATIO % 1)
+            check.due_at = compute_next_run(planned.trigger, now, check.pk * GOLDEN_RATIO % 1)
         SyntheticCheck.objects.bulk_update(found, ("due_at",))
     return claimed
 
@@ -90,9 +90,9 @@ def _planned(check: SyntheticCheck, brokers: Brokers) -> Planned:
 @lru_cache(maxsize=10_000)
 def _plan(revision: int, content_hash: str, environment: str, contract: str, path: str, brokers: Brokers) -> Planned:
     record = Revision.objects.get(pk=revision).record
-    trigger = trigger_of(record, environment)
+    trigger = get_trigger(record, environment)
     try:
-        return Planned(trigger, synthetic_request(record, contract, environment, path, brokers))
+        return Planned(trigger, build_synthetic_request(record, contract, environment, path, brokers))
     except CannotCheck as why:
         return Planned(trigger, None, str(why))
 

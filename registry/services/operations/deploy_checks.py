@@ -7,7 +7,7 @@ from typing import Any
 from django.conf import settings
 from django.core import checks
 
-from registry.exporters.landscape import NotArranged, arrange
+from registry.exporters.landscape import LayoutError, arrange
 
 MAP_PACKAGES = "libx11-6 libxext6 libxrender1 libglib2.0-0t64 libexpat1"
 """The packages of Debian 13 with the libraries that Graphviz loads from the system."""
@@ -46,7 +46,7 @@ def check_map(**_: Any) -> list[checks.CheckMessage]:
     graph = {"nodes": nodes, "lines": [{"id": "line", "start": "a", "end": "b"}], "groups": {"team": 80}}
     try:
         arrange(json.dumps(graph))
-    except NotArranged as error:
+    except LayoutError as error:
         cause = str(error).strip().splitlines()[-1]
         hint = f"Install the libraries that Graphviz needs. On Debian 13: apt-get install {MAP_PACKAGES}"
         return [checks.Warning(f"The map can't be drawn: {cause}", hint=hint, id="registry.W101")]

@@ -17,7 +17,7 @@ from redis.exceptions import RedisError
 
 from api.live import xds_sent
 from registry.dialects import envoy
-from registry.dialects.base import TRUSTED
+from registry.dialects.base import CA_BUNDLE
 from registry.models import InstanceReport, Integration, Person, Release
 from registry.services.live import releases
 from server.places import PROJECT
@@ -36,7 +36,7 @@ def ask(client: Client, address: str = CLUSTERS, **body: Any) -> Any:
 
 
 def test_clusters_and_routes_are_those_of_the_release(service: Client, release: Release) -> None:
-    clusters, routes = envoy.resources([json.loads(bytes(release.body))])
+    clusters, routes = envoy.build_resources([json.loads(bytes(release.body))])
     for address, resources, kind in ((CLUSTERS, clusters, envoy.CLUSTER), (ROUTES, routes, envoy.ROUTES)):
         answer = ask(service, address, type_url=kind).json()
         assert answer["resources"] == resources
@@ -138,8 +138,8 @@ def test_a_node_can_name_its_own_file_of_authorities(service: Client) -> None:
     [usual], [named] = (
         ask(service, node={"metadata": metadata}).json()["resources"] for metadata in ({}, {"trusted_ca": own})
     )
-    assert TRUSTED in json.dumps(usual)
-    assert own in json.dumps(named) and TRUSTED not in json.dumps(named)
+    assert CA_BUNDLE in json.dumps(usual)
+    assert own in json.dumps(named) and CA_BUNDLE not in json.dumps(named)
 
 
 def test_a_stranger_gets_nothing_and_the_provider_calls_nobody(
@@ -207,7 +207,7 @@ def test_what_envoy_itself_refuses_is_seen(
 ) -> None:
     """Envoy refuses a cluster if the file with its CA certificates is missing."""
     with following(live_server, issue, tmp_path):
-        monkeypatch.setattr(envoy, "TRUSTED", str(tmp_path / "missing.crt"))
+        monkeypatch.setattr(envoy, "CA_BUNDLE", str(tmp_path / "missing.crt"))
         refused = InstanceReport.objects.filter(
             refused_reason="Envoy keeps its previous configuration. See Envoy's log for the reason."
         )

@@ -11,7 +11,7 @@ from django.test import Client
 from django.urls import reverse
 
 from console.catalogue import landscape_map as maps
-from registry.exporters.landscape import question
+from registry.exporters.landscape import build_layout_request
 from registry.models import Integration, Person
 from registry.models.landscape import Wanted
 from registry.services.authoring import integrations
@@ -168,7 +168,7 @@ def test_teams_are_counted_once_a_minute(
 def test_a_map_is_arranged_once_for_all_who_look_at_it(told: Integration) -> None:
     shown = maps.shown(Wanted(), "")
     first = maps.drawn(shown, maps.address)
-    key = f"landscape:layout:{maps._digest(question(shown.graph))}"
+    key = f"landscape:layout:{maps._digest(build_layout_request(shown.graph))}"
     kept = cache.get(key)
     cache.set(key, kept | {"size": [123.0, 45.0]})
     assert (first.count("<a "), 'width="131" height="53"' in maps.drawn(shown, maps.address)) == (7, True)

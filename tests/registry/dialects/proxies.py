@@ -15,7 +15,7 @@ import httpx
 import pytest
 import yaml
 
-from registry.dialects.base import TRUSTED
+from registry.dialects.base import CA_BUNDLE
 from tests import tools
 from tests.programs import find_program
 from tests.tools import jars
@@ -69,7 +69,7 @@ def nginx_binary() -> str:
 @contextmanager
 def envoy(text: str, home: Path, *, trusted: Path | None = None) -> Iterator[Proxy]:
     """Run Envoy with the generated file, except for its port and the CA certificates."""
-    settings: dict[str, Any] = yaml.safe_load(text.replace(TRUSTED, str(trusted or TRUSTED)))
+    settings: dict[str, Any] = yaml.safe_load(text.replace(CA_BUNDLE, str(trusted or CA_BUNDLE)))
     [listener] = settings["static_resources"]["listeners"]
     listener["address"]["socket_address"]["port_value"] = 0
     settings["admin"] = {"address": {"socket_address": {"address": "127.0.0.1", "port_value": 0}}}
@@ -95,7 +95,7 @@ def _listening(admin: Path) -> int | None:
 def nginx(text: str, home: Path, *, trusted: Path | None = None) -> Iterator[Proxy]:
     """Run nginx with the generated file, except for its address and the CA certificates."""
     here = home / "nginx.socket"
-    text = text.replace(TRUSTED, str(trusted or TRUSTED)).replace("127.0.0.1:8080", f"unix:{here}")
+    text = text.replace(CA_BUNDLE, str(trusted or CA_BUNDLE)).replace("127.0.0.1:8080", f"unix:{here}")
     file = home / "nginx.conf"
     kept = "".join(
         f"{name}_temp_path {home}/{name};\n" for name in ("client_body", "proxy", "fastcgi", "uwsgi", "scgi")
@@ -128,7 +128,7 @@ def nginx(text: str, home: Path, *, trusted: Path | None = None) -> Iterator[Pro
 @contextmanager
 def haproxy(text: str, home: Path, *, trusted: Path | None = None) -> Iterator[Proxy]:
     port, file = _free_port(), home / "haproxy.cfg"
-    text = text.replace(TRUSTED, str(trusted or TRUSTED)).replace("127.0.0.1:8080\n", f"127.0.0.1:{port}\n")
+    text = text.replace(CA_BUNDLE, str(trusted or CA_BUNDLE)).replace("127.0.0.1:8080\n", f"127.0.0.1:{port}\n")
     file.write_text(text)
     with _serving([find_program("haproxy"), "-db", "-n", "100", "-f", str(file)], port, home) as proxy:
         yield proxy

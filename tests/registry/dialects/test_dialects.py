@@ -10,7 +10,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from registry.dialects import DIALECTS, Dialect, Rendering, find
-from registry.dialects.base import NOT_FOR_LIBRARIES, WAITS, Loss
+from registry.dialects.base import NOT_FOR_LIBRARIES, WAIT_SETTINGS, Loss
 from registry.live.document import compile_settings
 from registry.record import DesignRecord, documents
 from registry.record.findings import Severity
@@ -83,7 +83,7 @@ def test_no_value_is_dropped_in_silence(name: str, protocol: str) -> None:
     for part in LIVE_PARTS:
         for field in contract[part]:
             path = f"{part}.{field}"
-            if path in NOT_FOR_LIBRARIES or field in WAITS:
+            if path in NOT_FOR_LIBRARIES or field in WAIT_SETTINGS:
                 continue
             without = copy.deepcopy(whole)
             del without["contracts"]["payments-api"][part][field]

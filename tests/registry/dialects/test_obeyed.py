@@ -171,7 +171,7 @@ def test_opossum_opens_when_every_call_fails() -> None:
 def test_envoys_own_messages_take_every_cluster_and_route() -> None:
     for changes in CASES.values():
         served = compile_settings(documents.parse(spoiled(changes)), "production")
-        clusters, routes = envoy.resources([served | {"integration": "orders-to-payments"}])
+        clusters, routes = envoy.build_resources([served | {"integration": "orders-to-payments"}])
         [cluster], [route] = map(untyped, clusters), map(untyped, routes)
         read = message("envoy.config.cluster.v3", "Cluster").from_dict(cluster)
         assert read.name == "orders-to-payments/payments-api"

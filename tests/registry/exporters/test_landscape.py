@@ -13,20 +13,20 @@ from registry.exporters.landscape import (
     Event,
     Graph,
     Layout,
-    NotArranged,
+    LayoutError,
     Party,
     System,
     Topic,
-    around_team,
     arrange,
-    blast_radius,
-    graph_of,
-    landscape_mermaid,
-    landscape_svg,
-    nearest,
-    question,
-    systems_of,
-    teams_graph,
+    build_graph,
+    build_layout_request,
+    build_teams_graph,
+    filter_systems,
+    find_blast_radius,
+    focus_on_team,
+    render_landscape_svg,
+    select_nearest,
+    write_landscape_mermaid,
 )
 from tests import tools
 from tests.registry.exporters.test_mermaid import NAMES, collected
@@ -50,7 +50,7 @@ def drawn(graph: Graph) -> list[tuple[str, str, str, str]]:
 
 def test_calls_go_to_the_one_called_and_what_is_handed_over_to_the_reader() -> None:
     found = [calls("a", "shop", "stock"), calls("b", "shop", "stock", "grpc"), calls("c", "ledger", "bank", "file")]
-    assert drawn(graph_of(found)) == [
+    assert drawn(build_graph(found)) == [
         ("bank", "message", "Files", "ledger"),
         ("shop", "call", "REST/HTTPS, gRPC", "stock"),
     ]
@@ -58,7 +58,7 @@ def test_calls_go_to_the_one_called_and_what_is_handed_over_to_the_reader() -> N
 
 def test_messages_travel_by_their_topic_which_all_who_name_it_share() -> None:
     found = [publishes("a", "shop", "mail"), publishes("b", "shop", "stock")]
-    assert drawn(graph_of(found)) == [
+    assert drawn(build_graph(found)) == [
         ("shop", "message", "", "orders"),
         ("orders", "message", "", "mail"),
         ("orders", "message", "", "stock"),
@@ -73,13 +73,13 @@ def test_a_message_contract_rides_on_its_providers_topic_and_dead_letters_are_no
         contracts=(Contract("amqp", "mail", "shop"),),
         topics=(Topic("orders", "", "shop", dead_letter="orders.dead"), Topic("orders.dead", "", "mail")),
     )
-    assert drawn(graph_of([agreement])) == [("shop", "message", "", "orders"), ("orders", "message", "", "mail")]
+    assert drawn(build_graph([agreement])) == [("shop", "message", "", "orders"), ("orders", "message", "", "mail")]
 
 
 def test_where_several_topics_are_written_events_travel_on_the_one_that_names_them() -> None:
     topics = (Topic("orders.events", "", "shop"), Topic("returns.events", "", "shop"))
     events = (Event("order.PLACED", "shop", ("mail",)), Event("return.SENT", "shop", ("stock",)))
-    found = drawn(graph_of([Agreement("a", "A", topics=topics, events=events)]))
+    found = drawn(build_graph([Agreement("a", "A", topics=topics, events=events)]))
     assert [(start, end) for start, _, _, end in found if start != "shop"] == [
         ("orders.events", "mail"),
         ("returns.events", "stock"),
@@ -91,7 +91,7 @@ def test_a_system_has_its_catalogs_name_its_team_and_the_highest_criticality() -
         Agreement("a", "A", criticality="low", contracts=(Contract("rest", "shop", "stock"),)),
         Agreement("b", "B", criticality="critical", parties=(Party("consumer", "shop", "sales"),)),
     ]
-    places = graph_of(found, [System("stock", "Stock service", "fulfilment", "Fulfilment")]).places
+    places = build_graph(found, [System("stock", "Stock service", "fulfilment", "Fulfilment")]).places
     assert [(each.title, each.team, each.criticality, each.is_known) for each in places.values()] == [
         ("shop", "sales", "critical", False),
         ("Stock service", "fulfilment", "low", True),
@@ -109,7 +109,7 @@ CHAIN = [
 
 
 def test_what_fails_reaches_callers_readers_and_those_behind_them_and_circles_end() -> None:
-    found = systems_of(blast_radius(graph_of(CHAIN), "orders"))
+    found = filter_systems(find_blast_radius(build_graph(CHAIN), "orders"))
     assert [(each.place.key, each.steps, each.through and each.through.key) for each in found] == [
         ("shop", 1, "orders"),
         ("mail", 1, "orders"),
@@ -121,18 +121,18 @@ def test_what_fails_reaches_callers_readers_and_those_behind_them_and_circles_en
 
 
 def test_backwards_it_is_what_a_system_needs() -> None:
-    found = systems_of(blast_radius(graph_of(CHAIN), "app", backwards=True))
+    found = filter_systems(find_blast_radius(build_graph(CHAIN), "app", backwards=True))
     assert [(each.place.key, each.steps) for each in found] == [("mail", 1), ("orders", 2), ("stock", 3), ("shop", 4)]
 
 
 def test_a_system_nobody_names_reaches_nobody() -> None:
-    assert blast_radius(graph_of(CHAIN), "unknown") == {}
+    assert find_blast_radius(build_graph(CHAIN), "unknown") == {}
 
 
 def test_around_a_hub_only_so_many_are_drawn_and_topics_between_them() -> None:
     found = [calls(f"a-{each}", f"user-{each:02}", "hub") for each in range(60)]
     found += [calls("own", "hub", "base"), publishes("told", "hub", "user-01", "user-02")]
-    part = nearest(graph_of(found), "hub", 20)
+    part = select_nearest(build_graph(found), "hub", 20)
     assert sum(each.kind == "system" for each in part.places.values()) == 20
     assert {"hub", "base", "topic kafka orders"} <= set(part.places)
 
@@ -140,15 +140,15 @@ def test_around_a_hub_only_so_many_are_drawn_and_topics_between_them() -> None:
 def test_around_a_team_others_are_one_box_each() -> None:
     found = [calls("a", "shop", "stock"), calls("b", "shop", "depot"), calls("c", "stock", "depot")]
     teams = {"shop": "sales", "stock": "store", "depot": "store"}
-    part = around_team(
-        graph_of(found, [System(slug, slug, team, team.upper()) for slug, team in teams.items()]), "sales"
+    part = focus_on_team(
+        build_graph(found, [System(slug, slug, team, team.upper()) for slug, team in teams.items()]), "sales"
     )
     assert drawn(part) == [("shop", "call", "REST/HTTPS", "STORE")]
     assert [each.slug for each in part.links[0].agreements] == ["a", "b"]
 
 
 def test_teams_are_drawn_with_how_often_they_use_each_other() -> None:
-    graph = teams_graph([("sales", "store", 1_200), ("sales", "sales", 9), ("", "store", 1)], {"store": "Store"})
+    graph = build_teams_graph([("sales", "store", 1_200), ("sales", "sales", 9), ("", "store", 1)], {"store": "Store"})
     assert drawn(graph) == [("sales", "call", "1,200 uses", "Store"), ("No team", "call", "1 use", "Store")]
 
 
@@ -156,18 +156,20 @@ def test_teams_are_drawn_with_how_often_they_use_each_other() -> None:
 
 
 def picture(graph: Graph, **more: object) -> str:
-    return landscape_svg(graph, Layout.read(arrange(question(graph))), address=lambda of: "/x/", **more)  # type: ignore[arg-type]
+    return render_landscape_svg(
+        graph, Layout.read(arrange(build_layout_request(graph))), address=lambda of: "/x/", **more
+    )  # type: ignore[arg-type]
 
 
 def test_the_same_map_is_always_arranged_in_the_same_way() -> None:
-    graph = graph_of(CHAIN)
-    assert question(graph) == question(graph_of(reversed(CHAIN)))
-    assert arrange(question(graph)) == arrange(question(graph))
+    graph = build_graph(CHAIN)
+    assert build_layout_request(graph) == build_layout_request(build_graph(reversed(CHAIN)))
+    assert arrange(build_layout_request(graph)) == arrange(build_layout_request(graph))
 
 
 def test_no_two_boxes_overlap_and_none_leaves_the_picture() -> None:
     found = [calls(f"a-{at}", f"system-{at % 7}", f"system-{at * at % 11}") for at in range(30)]
-    graph = graph_of(found, [System(f"system-{at}", "x" * at, f"team-{at % 3}", "T") for at in range(11)])
+    graph = build_graph(found, [System(f"system-{at}", "x" * at, f"team-{at % 3}", "T") for at in range(11)])
     root = ElementTree.fromstring(picture(graph))
     _, _, width, height = map(float, root.attrib["viewBox"].split())
     boxes = [
@@ -183,14 +185,14 @@ def test_no_two_boxes_overlap_and_none_leaves_the_picture() -> None:
 
 
 def test_a_line_of_one_integration_is_told_from_one_not_in_force() -> None:
-    svg = picture(graph_of([calls("a", "shop", "stock", state="proposed")]))
+    svg = picture(build_graph([calls("a", "shop", "stock", state="proposed")]))
     assert "is-proposed" in svg
     assert "proposed: REST/HTTPS" in svg
 
 
 def test_around_a_system_what_is_not_affected_steps_back() -> None:
-    graph = graph_of([calls("a", "shop", "stock"), calls("b", "stock", "depot")])
-    root = ElementTree.fromstring(picture(graph, focus="stock", affected=frozenset(blast_radius(graph, "stock"))))
+    graph = build_graph([calls("a", "shop", "stock"), calls("b", "stock", "depot")])
+    root = ElementTree.fromstring(picture(graph, focus="stock", affected=frozenset(find_blast_radius(graph, "stock"))))
     roles = {each.attrib["data-place"]: each.attrib["class"] for each in root if "data-place" in each.attrib}
     assert roles == {"shop": "map-place", "stock": "map-place is-focus", "depot": "map-place is-dim"}
 
@@ -215,23 +217,23 @@ def named(names: list[tuple[str, str, str]]) -> Graph:
         for at, (_, topic, team) in enumerate(names)
     ]
     known = [System(f"a-{at}", name, team, team) for at, (name, _, team) in enumerate(names)]
-    return graph_of(found, known)
+    return build_graph(found, known)
 
 
 def test_a_tangle_is_given_up_in_time() -> None:
-    with pytest.raises(NotArranged, match=r"took more than 0\.001 s"):
-        arrange(question(graph_of(CHAIN)), seconds=0.001)
+    with pytest.raises(LayoutError, match=r"took more than 0\.001 s"):
+        arrange(build_layout_request(build_graph(CHAIN)), timeout=0.001)
 
 
 def test_a_child_that_fails_says_why() -> None:
-    with pytest.raises(NotArranged, match=r"ended with 1: (?s:.*)KeyError"):
+    with pytest.raises(LayoutError, match=r"ended with 1: (?s:.*)KeyError"):
         arrange("{}")
 
 
 def test_mermaids_own_parser_accepts_every_map_with_the_names_as_they_are() -> None:
-    graphs = [graph_of(CHAIN), teams_graph([("end", "b", 2)], {})]
+    graphs = [build_graph(CHAIN), build_teams_graph([("end", "b", 2)], {})]
     hostile = [named([each]) for each in collected(st.tuples(NAMES, NAMES, NAMES))]
-    texts = {str(at): landscape_mermaid(each) for at, each in enumerate([*graphs, *hostile])}
+    texts = {str(at): write_landscape_mermaid(each) for at, each in enumerate([*graphs, *hostile])}
     read = tools.mermaid(texts)
     assert {texts[at]: each.problem for at, each in read.items() if each.problem} == {}
     for at, graph in enumerate(hostile, len(graphs)):

@@ -11,7 +11,7 @@ import yaml
 from hypothesis import given
 from markdown_it import MarkdownIt
 
-from registry.exporters.markdown import Cover, HistoryRow, SignatureRow, markdown
+from registry.exporters.markdown import Cover, HistoryRow, SignatureRow, write_markdown
 from registry.importers import read
 from registry.record import DesignRecord, characters, documents
 from tests.strategies import records
@@ -85,7 +85,7 @@ SEED: dict[str, Any] = {
 
 
 def lines(document: dict[str, Any]) -> list[str]:
-    return markdown(documents.parse(document), COVER).splitlines()
+    return write_markdown(documents.parse(document), COVER).splitlines()
 
 
 def test_headings_are_the_templates_in_its_order() -> None:
@@ -202,7 +202,7 @@ def test_text_cannot_become_markup() -> None:
 @given(records())
 def test_a_markdown_reader_shows_the_text_itself_and_no_other_markup(record: DesignRecord) -> None:
     kept = documents.parse(documents.dump(record))
-    shown = "".join(as_shown(markdown(kept, COVER)).split())
+    shown = "".join(as_shown(write_markdown(kept, COVER)).split())
     wanted = {"overview", "parties", "topology", "events", "topics", "ordering", "saga", "testing"}
     texts = [each for section in wanted for each in leaves(documents.dump(kept).get(section, {}))]
     choices = re.compile("[a-z_]+")
@@ -219,7 +219,7 @@ def test_a_code_block_is_fenced_by_more_backticks_than_it_holds() -> None:
 @pytest.mark.parametrize("path", sorted(DEMO.glob("*.yaml")), ids=lambda path: str(path.stem))
 def test_a_whole_integration_comes_back_as_it_was(path: Path) -> None:
     record = documents.parse(yaml.safe_load(path.read_text())["document"])
-    found = read(markdown(record, COVER), "a.md")
+    found = read(write_markdown(record, COVER), "a.md")
     assert found.document == documents.dump(record)
     assert found.left_out == ()
 
@@ -227,7 +227,7 @@ def test_a_whole_integration_comes_back_as_it_was(path: Path) -> None:
 @given(records())
 def test_nothing_of_any_record_is_lost_but_invisible_characters(record: DesignRecord) -> None:
     kept = documents.parse(json.loads(characters.remove_hidden(json.dumps(documents.dump(record), ensure_ascii=False))))
-    found = read(markdown(kept, COVER), "a.md")
+    found = read(write_markdown(kept, COVER), "a.md")
     assert found.document == documents.dump(kept)
     assert found.left_out == ()
 
@@ -239,7 +239,7 @@ def test_items_of_which_nothing_is_stated_and_the_order_of_scenarios_are_kept() 
         "testing": {"scenarios": [{"kind": "error"}, {"title": "a", "kind": "happy"}, {"title": "b", "kind": "error"}]},
         "monitoring": {"tracing": {"headers": ["a", ""], "sampling": [{}]}},
     }
-    assert read(markdown(documents.parse(document), COVER), "a.md").document == document
+    assert read(write_markdown(documents.parse(document), COVER), "a.md").document == document
 
 
 def as_shown(text: str) -> str:

@@ -8,8 +8,8 @@ from hypothesis import Phase, given, settings
 from hypothesis import strategies as st
 
 from registry.exporters.mermaid import Mermaid
-from registry.exporters.saga import saga_mermaid
-from registry.exporters.topology import topology_mermaid
+from registry.exporters.saga import write_saga_mermaid
+from registry.exporters.topology import write_topology_mermaid
 from registry.record import DesignRecord, documents
 from tests import tools
 from tests.strategies import PIECES, records
@@ -23,7 +23,7 @@ def complaints(texts: dict[str, str]) -> dict[str, str]:
 
 
 def drawn(record: DesignRecord) -> list[str]:
-    return [text for text in (topology_mermaid(record), saga_mermaid(record)) if text]
+    return [text for text in (write_topology_mermaid(record), write_saga_mermaid(record)) if text]
 
 
 def collected(strategy: st.SearchStrategy[Any], wanted: settings = MANY) -> list[Any]:

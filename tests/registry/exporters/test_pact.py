@@ -11,7 +11,7 @@ import pytest
 from pact import Verifier
 from pact.types import Message
 
-from registry.exporters.pact import pacts, titles
+from registry.exporters.pact import build_pacts, list_titles
 from registry.record import DesignRecord
 
 PAYMENT = {"paymentId": "pay_1", "amount": 12.5, "tags": ["new"]}
@@ -94,7 +94,7 @@ def served(request: pytest.FixtureRequest) -> Iterator[tuple[str, Provider]]:
 
 def written(folder: Path) -> dict[tuple[str, str], Path]:
     files = {}
-    for each in pacts(RECORD):
+    for each in build_pacts(RECORD):
         files[each.consumer, each.provider] = folder / f"{each.consumer}-{each.provider}.json"
         files[each.consumer, each.provider].write_text(each.text(), encoding="utf-8")
     return files
@@ -136,5 +136,5 @@ def test_a_publisher_of_events_is_verified_too(order_id: Any, tmp_path: Path) ->
 
 def test_results_are_reported_only_if_the_record_uses_pact() -> None:
     pairs = ("Orders with Payments", "Payments with Orders", "mail-service with Orders")
-    assert titles(RECORD) == [f"Pact of {each}" for each in pairs]
-    assert titles(RECORD.model_copy(update={"testing": DesignRecord().testing})) == []
+    assert list_titles(RECORD) == [f"Pact of {each}" for each in pairs]
+    assert list_titles(RECORD.model_copy(update={"testing": DesignRecord().testing})) == []

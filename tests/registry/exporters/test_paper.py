@@ -6,7 +6,7 @@ from html.parser import HTMLParser
 from hypothesis import given
 
 from registry.exporters.markdown import Cover
-from registry.exporters.paper import paper, paper_rules
+from registry.exporters.paper import build_page_css, write_html
 from registry.record import DesignRecord, documents
 from tests.registry.exporters.test_markdown import HEADINGS, SEED
 from tests.strategies import records
@@ -45,26 +45,26 @@ class Reading(HTMLParser):
 
 
 def test_the_page_has_the_templates_headings_and_the_diagrams() -> None:
-    page = Reading(paper(documents.parse(SEED), COVER))
+    page = Reading(write_html(documents.parse(SEED), COVER))
     assert page.headings == HEADINGS
     assert page.tags.count("svg") == 2
 
 
 def test_the_page_needs_nothing_else_and_names_its_content() -> None:
     record = documents.parse(SEED)
-    text = paper(record, COVER)
+    text = write_html(record, COVER)
     assert not re.search(r"<(script|link|img|iframe|object)|\bon\w+=|@import|url\(", text)
     assert f"Content hash of this version: {documents.hash_content(record)}" in text
 
 
 @given(records())
 def test_whatever_a_record_says_is_text(record: DesignRecord) -> None:
-    page = Reading(paper(documents.parse(documents.dump(record)), COVER))
+    page = Reading(write_html(documents.parse(documents.dump(record)), COVER))
     assert set(page.tags) <= set(TAGS.split())
     assert not [each for each in page.attributes if each.startswith("on") or each in ("style", "src")]
 
 
 def test_a_name_cannot_end_the_rules_of_paper() -> None:
-    rules = paper_rules('a"} </style>\n@import \\', "1.0", "ab")
+    rules = build_page_css('a"} </style>\n@import \\', "1.0", "ab")
     assert r'content: "a\22 \7d  \3c \2f style\3e \a \40 import \5c "' in rules
     assert rules.count("{") == rules.count("}") == 8

@@ -2,7 +2,7 @@
 
 from xml.etree import ElementTree
 
-from registry.exporters.saga import saga_mermaid, saga_svg
+from registry.exporters.saga import render_saga_svg, write_saga_mermaid
 from registry.record import documents
 
 ORDER = documents.parse(
@@ -21,7 +21,7 @@ ORDER = documents.parse(
 
 
 def test_what_was_done_is_undone_in_reverse_and_what_needs_no_undoing_is_left() -> None:
-    assert saga_mermaid(ORDER).splitlines() == [
+    assert write_saga_mermaid(ORDER).splitlines() == [
         "sequenceDiagram",
         "    autonumber",
         "    participant O as order-service",
@@ -44,7 +44,7 @@ def test_what_was_done_is_undone_in_reverse_and_what_needs_no_undoing_is_left() 
 
 
 def test_the_picture_is_well_formed_and_says_in_words_what_it_shows() -> None:
-    root = ElementTree.fromstring(saga_svg(ORDER))
+    root = ElementTree.fromstring(render_saga_svg(ORDER))
     assert root[1].text == (
         "Steps: 1. Reserve by stock; 2. Count by stats; 3. Note by order-service; 4. Pay <now> by payments. "
         "Undone in reverse: Note by strike out; Reserve by DELETE /r."
@@ -52,4 +52,4 @@ def test_the_picture_is_well_formed_and_says_in_words_what_it_shows() -> None:
 
 
 def test_without_a_saga_there_is_no_picture() -> None:
-    assert (saga_svg(documents.parse({})), saga_mermaid(documents.parse({}))) == ("", "")
+    assert (render_saga_svg(documents.parse({})), write_saga_mermaid(documents.parse({}))) == ("", "")

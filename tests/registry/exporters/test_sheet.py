@@ -11,7 +11,7 @@ from registry.exporters import sheet
 
 @pytest.mark.parametrize("start", ["=", "+", "-", "@", "\t", "\r", "\n"])
 def test_what_a_spreadsheet_would_run_is_made_text(start: str) -> None:
-    [[cell]] = read(sheet.line([f"{start}HYPERLINK(1)"]))
+    [[cell]] = read(sheet.format_row([f"{start}HYPERLINK(1)"]))
     assert cell == f"'{start}HYPERLINK(1)"
 
 
@@ -24,11 +24,11 @@ def test_what_a_spreadsheet_would_run_is_made_text(start: str) -> None:
     ],
 )
 def test_everything_else_is_read_back_as_it_was(cells: list[Any]) -> None:
-    assert read(sheet.line(cells)) == [["" if each is None else str(each) for each in cells]]
+    assert read(sheet.format_row(cells)) == [["" if each is None else str(each) for each in cells]]
 
 
 def test_lines_end_as_the_rfc_says() -> None:
-    assert sheet.line(["a", "b"]) == "a,b\r\n"
+    assert sheet.format_row(["a", "b"]) == "a,b\r\n"
 
 
 def read(text: str) -> list[list[str]]:

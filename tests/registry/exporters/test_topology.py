@@ -10,8 +10,8 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from registry.exporters.grid import Box
-from registry.exporters.saga import saga_svg
-from registry.exporters.topology import topology_boxes, topology_mermaid, topology_svg
+from registry.exporters.saga import render_saga_svg
+from registry.exporters.topology import list_topology_boxes, render_topology_svg, write_topology_mermaid
 from registry.record import documents
 
 SVG = "{http://www.w3.org/2000/svg}"
@@ -106,20 +106,20 @@ def overlap(one: Box, other: Box) -> bool:
 @given(records)
 def test_no_two_boxes_overlap_and_all_lie_in_the_picture(document: dict[str, Any]) -> None:
     record = documents.parse(document)
-    boxes = topology_boxes(record)
+    boxes = list_topology_boxes(record)
     assert [(one.node.key, other.node.key) for one, other in combinations(boxes, 2) if overlap(one, other)] == []
-    root = ElementTree.fromstring(topology_svg(record))
+    root = ElementTree.fromstring(render_topology_svg(record))
     width, height = float(root.get("width", 0)), float(root.get("height", 0))
     assert all(box.x >= 0 and box.right <= width and box.y >= 0 and box.bottom <= height for box in boxes)
-    assert topology_mermaid(record).startswith("flowchart LR\n")
+    assert write_topology_mermaid(record).startswith("flowchart LR\n")
 
 
 def test_the_picture_is_the_one_somebody_looked_at() -> None:
-    assert topology_svg(documents.parse(PAYMENTS)) + "\n" == SNAPSHOT.read_text()
+    assert render_topology_svg(documents.parse(PAYMENTS)) + "\n" == SNAPSHOT.read_text()
 
 
 def test_the_picture_says_in_words_what_it_shows() -> None:
-    root = ElementTree.fromstring(topology_svg(documents.parse(PAYMENTS)))
+    root = ElementTree.fromstring(render_topology_svg(documents.parse(PAYMENTS)))
     assert root.get("role") == "img"
     assert [root[0].tag, root[1].tag] == [SVG + "title", SVG + "desc"]
     assert root[1].text == (
@@ -131,46 +131,46 @@ def test_the_picture_says_in_words_what_it_shows() -> None:
 
 
 def test_the_picture_holds_no_style_and_no_script_of_its_own() -> None:
-    root = ElementTree.fromstring(topology_svg(documents.parse(PAYMENTS)))
+    root = ElementTree.fromstring(render_topology_svg(documents.parse(PAYMENTS)))
     assert [each for each in root.iter() if each.get("style") or each.tag in (SVG + "style", SVG + "script")] == []
 
 
 @pytest.mark.parametrize("hostile", ["<script>alert(1)</script>", 'a" onload="x', "]]>&amp;", "a;b|c`d#quot;"])
 def test_hostile_names_stay_text(hostile: str) -> None:
     record = documents.parse(PAYMENTS | {"topology": {"gateway": hostile, "worker": hostile}})
-    root = ElementTree.fromstring(topology_svg(record))
+    root = ElementTree.fromstring(render_topology_svg(record))
     assert hostile in {text for each in root.iter() for text in [each.text or ""]}
     assert {each.tag for each in root.iter()} <= {
         SVG + tag for tag in ("svg", "title", "desc", "g", "rect", "path", "polygon", "text")
     }
-    assert hostile not in topology_mermaid(record)
+    assert hostile not in write_topology_mermaid(record)
 
 
 def test_a_long_name_is_shortened_and_kept_as_a_tooltip() -> None:
     name = "the-gateway-with-a-name-nobody-will-ever-read-to-its-end"
-    svg = topology_svg(documents.parse(PAYMENTS | {"topology": {"gateway": name}}))
+    svg = render_topology_svg(documents.parse(PAYMENTS | {"topology": {"gateway": name}}))
     assert f"<title>{name}</title>" in svg
     assert "…</text>" in svg
 
 
 def test_an_asynchronous_integration_has_no_gateway() -> None:
     events_only = {name: PAYMENTS[name] for name in ("parties", "events", "topics")}
-    assert "is-gateway" not in topology_svg(documents.parse(events_only))
+    assert "is-gateway" not in render_topology_svg(documents.parse(events_only))
 
 
 def test_an_empty_record_is_an_empty_picture() -> None:
-    root = ElementTree.fromstring(topology_svg(documents.parse({})))
+    root = ElementTree.fromstring(render_topology_svg(documents.parse({})))
     assert root[1].text == "Empty."
 
 
 def test_the_mermaid_text_is_in_the_shape_of_the_template() -> None:
-    assert topology_mermaid(documents.parse(PAYMENTS)) == SNAPSHOT.with_suffix(".mmd").read_text()
+    assert write_topology_mermaid(documents.parse(PAYMENTS)) == SNAPSHOT.with_suffix(".mmd").read_text()
 
 
 def test_a_call_between_two_systems_of_one_side_says_its_contract() -> None:
     parties = [{"role": "consumer", "system": "a"}, {"role": "consumer", "system": "b"}]
     contract = {"name": "near", "protocol": "grpc", "consumer": "a", "provider": "b"}
-    assert "near · gRPC" in words(topology_svg(documents.parse({"parties": parties, "contracts": [contract]})))
+    assert "near · gRPC" in words(render_topology_svg(documents.parse({"parties": parties, "contracts": [contract]})))
 
 
 def test_a_line_that_joins_others_on_its_way_names_its_end() -> None:
@@ -178,14 +178,14 @@ def test_a_line_that_joins_others_on_its_way_names_its_end() -> None:
     parties += [{"role": "provider", "system": each} for each in "xy"]
     pairs = [("a", "x"), ("a", "y"), ("b", "x")]
     contracts = [{"name": f"{a}-{b}", "protocol": "rest", "consumer": a, "provider": b} for a, b in pairs]
-    shown = words(topology_svg(documents.parse({"parties": parties, "contracts": contracts})))
+    shown = words(render_topology_svg(documents.parse({"parties": parties, "contracts": contracts})))
     assert [each for each in shown if each.startswith("REST")] == ["REST/HTTPS", "REST/HTTPS", "REST/HTTPS · x"]
 
 
 def test_no_name_widens_a_saga_beyond_reading() -> None:
     steps = [{"name": "s" * 290, "service": "b" * 290}, {"name": "own " + "x" * 280, "compensation": "undo"}]
     record = documents.parse({"saga": {"orchestrator": "a" * 290, "steps": steps}})
-    assert float(ElementTree.fromstring(saga_svg(record)).attrib["width"]) < 1_000
+    assert float(ElementTree.fromstring(render_saga_svg(record)).attrib["width"]) < 1_000
 
 
 def words(svg: str) -> list[str]:

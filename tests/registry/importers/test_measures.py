@@ -5,7 +5,7 @@ from typing import Any
 
 import pytest
 
-from registry.exporters.markdown import Cover, markdown
+from registry.exporters.markdown import Cover, write_markdown
 from registry.importers import ImportResult, read
 from registry.importers.template import PAIRS, ROWS, TABLES
 from registry.quantities import UnclearQuantity
@@ -118,7 +118,7 @@ def test_thresholds_and_units_that_would_read_as_others_come_back() -> None:
         "contracts": [{"authentication": {"rotation_process": "every 3 days by hand"}}],
     }
     cover = Cover("A", "1.0", "2026-01-02", "Ann", "Draft")
-    assert read(markdown(documents.parse(document), cover), "a.md").document == document
+    assert read(write_markdown(documents.parse(document), cover), "a.md").document == document
 
 
 HOSTILE = {

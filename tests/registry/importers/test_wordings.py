@@ -5,7 +5,7 @@ from typing import Any
 
 import pytest
 
-from registry.exporters.markdown import Cover, markdown
+from registry.exporters.markdown import Cover, write_markdown
 from registry.importers import read
 from registry.record import documents
 
@@ -84,7 +84,7 @@ def test_two_channels_in_one_cell_are_two_routes_and_a_target_that_names_one_is_
     found = read(f"### 7.3 Alert Routing\n\n{rows}", "a.md").document["monitoring"]["alert_routes"]
     assert [(each["channel"], each["target"]) for each in found] == [("slack", "#a"), ("pagerduty", "b")]
     document = {"monitoring": {"alert_routes": [{"channel": "slack", "target": "#a, Slack + PagerDuty"}]}}
-    text = markdown(documents.parse(document), Cover("A", "1.0", "2026-01-02", "Ann", "Draft"))
+    text = write_markdown(documents.parse(document), Cover("A", "1.0", "2026-01-02", "Ann", "Draft"))
     assert read(text, "a.md").document == document
 
 
@@ -111,7 +111,7 @@ def test_a_record_comes_back_after_its_line_breaks_were_written_anew() -> None:
         "events": [{"name": "created {#1}"}],
         "contracts": [{"operations": [{"method": "GET", "path": "https://a.example/b"}]}],
     }
-    text = markdown(documents.parse(document), Cover("A", "1.0", "2026-01-02", "Ann", "Draft"))
+    text = write_markdown(documents.parse(document), Cover("A", "1.0", "2026-01-02", "Ann", "Draft"))
     assert with_hard_breaks(text) != text
     assert read(text, "a.md").document == read(with_hard_breaks(text), "a.md").document == document
 

@@ -7,7 +7,7 @@ from typing import Any
 import yaml
 
 from registry.monitoring import Subject
-from registry.monitoring.routes import plan
+from registry.monitoring.routes import build_plan
 from tests.registry.monitoring.test_files import subject
 from tests.registry.monitoring.tools import accept, write
 from tests.server.test_alerts import promtool
@@ -128,7 +128,7 @@ def test_each_breaker_has_the_delay_of_its_contract_and_environment(tmp_path: Pa
 
 
 def test_a_delay_without_a_breaker_metric_is_reported() -> None:
-    left_out = plan(subject(contracts=[contract("api", 20)])).left_out
+    left_out = build_plan(subject(contracts=[contract("api", 20)])).left_out
     assert "alert of open circuit breakers" in [problem.what for problem in left_out]
 
 

@@ -8,10 +8,10 @@ import pytest
 
 from registry.monitoring.synthetic_requests import (
     CannotCheck,
-    default_path,
-    next_run,
-    synthetic_request,
-    trigger_of,
+    build_synthetic_request,
+    compute_next_run,
+    find_default_path,
+    get_trigger,
 )
 from registry.record import DesignRecord
 
@@ -40,7 +40,7 @@ def record(**contract: Any) -> DesignRecord:
 )
 def test_the_usual_path_needs_no_values(operations: list[tuple[str, str]], path: str) -> None:
     made = record(operations=[{"name": f"o{at}", "method": m, "path": p} for at, (m, p) in enumerate(operations)])
-    assert default_path(made.contracts[0]) == path
+    assert find_default_path(made.contracts[0]) == path
 
 
 def test_a_request_expects_what_the_called_operation_promises() -> None:
@@ -56,11 +56,11 @@ def test_a_request_expects_what_the_called_operation_promises() -> None:
             "environments": [{"environment": "production", "timeouts": {"read_ms": 900}}],
         },
     )
-    found = synthetic_request(made, "orders", "production", "orders/ord_1?full=1")
+    found = build_synthetic_request(made, "orders", "production", "orders/ord_1?full=1")
     assert (found.method, found.url) == ("GET", "https://api.example.com/v1/orders/ord_1?full=1")
     assert (found.statuses, found.body_schema, found.limit_ms) == ((200, 206), '{"type": "object"}', 900)
     assert (found.header, found.scheme) == ("X-API-Key", "")
-    unknown = synthetic_request(made, "orders", "production", "/health")
+    unknown = build_synthetic_request(made, "orders", "production", "/health")
     assert (unknown.method, unknown.statuses, unknown.body_schema) == ("GET", (), "")
 
 
@@ -77,12 +77,12 @@ def test_a_request_expects_what_the_called_operation_promises() -> None:
     ids=str,
 )
 def test_the_credential_is_sent_as_the_contract_says(authentication: dict[str, str], header: str, scheme: str) -> None:
-    found = synthetic_request(record(authentication=authentication), "orders", "production", "/health")
+    found = build_synthetic_request(record(authentication=authentication), "orders", "production", "/health")
     assert (found.header, found.scheme) == (header, scheme)
 
 
 def test_graphql_is_asked_what_every_server_answers() -> None:
-    found = synthetic_request(record(protocol="graphql"), "orders", "production", "")
+    found = build_synthetic_request(record(protocol="graphql"), "orders", "production", "")
     assert (found.method, found.url, found.statuses) == ("POST", BASE[0]["url"], (200,))
     assert b"__typename" in found.body
 
@@ -110,7 +110,7 @@ def test_graphql_is_asked_what_every_server_answers() -> None:
 )
 def test_what_cannot_be_checked_says_why(contract: dict[str, str], environment: str, path: str, why: str) -> None:
     with pytest.raises(CannotCheck, match=re.escape(why)):
-        synthetic_request(record(**contract), "orders", environment, path)
+        build_synthetic_request(record(**contract), "orders", environment, path)
 
 
 @pytest.mark.parametrize(
@@ -123,30 +123,33 @@ def test_what_cannot_be_checked_says_why(contract: dict[str, str], environment: 
 )
 def test_checks_run_as_often_as_the_record_says(environment: str, first: timedelta, second: timedelta) -> None:
     """Half of the time between two runs has passed at half past, unless the record states a time of day."""
-    trigger = trigger_of(record(), environment)
-    due = next_run(trigger, NOON, 0.5)
+    trigger = get_trigger(record(), environment)
+    due = compute_next_run(trigger, NOON, 0.5)
     assert due - NOON == first
     # A run that starts late doesn't skip the next one.
-    assert next_run(trigger, due + timedelta(seconds=40), 0.5) - due == second
+    assert compute_next_run(trigger, due + timedelta(seconds=40), 0.5) - due == second
 
 
 def test_no_check_runs_more_than_once_a_minute() -> None:
-    assert next_run("every minute", NOON, 0) - NOON >= timedelta(minutes=1)
+    assert compute_next_run("every minute", NOON, 0) - NOON >= timedelta(minutes=1)
 
 
 def test_a_schedule_that_has_ended_is_replaced_by_the_usual_one() -> None:
-    assert next_run("R2/2020-01-01T00:00:00Z/P1D", NOON, 0) - NOON == timedelta(minutes=4, seconds=30)
+    assert compute_next_run("R2/2020-01-01T00:00:00Z/P1D", NOON, 0) - NOON == timedelta(minutes=4, seconds=30)
 
 
 def test_one_of_several_brokers_must_be_named() -> None:
     made, brokers = record(protocol="amqp"), (("east", "amqp://east.example"), ("west", "amqp://west.example"))
-    assert synthetic_request(made, "orders", "production", "west", brokers).url == "amqp://west.example"
+    assert build_synthetic_request(made, "orders", "production", "west", brokers).url == "amqp://west.example"
     for name in ("", "north"):
         with pytest.raises(CannotCheck, match="east, west"):
-            synthetic_request(made, "orders", "production", name, brokers)
+            build_synthetic_request(made, "orders", "production", name, brokers)
 
 
 def test_another_folder_is_on_the_same_server() -> None:
     made = record(protocol="file", definition={"location": "sftp://me:secret@files.example/out"})
-    assert synthetic_request(made, "orders", "staging", "").url == "sftp://files.example/out"
-    assert synthetic_request(made, "orders", "staging", "@other.example").url == "sftp://files.example/@other.example"
+    assert build_synthetic_request(made, "orders", "staging", "").url == "sftp://files.example/out"
+    assert (
+        build_synthetic_request(made, "orders", "staging", "@other.example").url
+        == "sftp://files.example/@other.example"
+    )

@@ -4,11 +4,15 @@ import subprocess
 from collections.abc import Sequence
 from pathlib import Path
 
-from registry.monitoring import RENDERINGS, Place, Subject
+from registry.monitoring import RENDERINGS, MonitoredEnvironment, Subject
 from tests.programs import find_program
 from tests.server.test_alerts import promtool
 
-PLACES = (Place("local", False), Place("production", True), Place("staging", False))
+PLACES = (
+    MonitoredEnvironment("local", False),
+    MonitoredEnvironment("production", True),
+    MonitoredEnvironment("staging", False),
+)
 URL = "https://registry.example.com"
 
 

@@ -15,7 +15,7 @@ from urllib.parse import urlsplit
 import pytest
 
 from registry import probes
-from registry.monitoring.synthetic_requests import synthetic_request
+from registry.monitoring.synthetic_requests import build_synthetic_request
 from registry.record import DesignRecord
 from server.processes import free_port
 from tests.registry.dead_letters.brokers import servers
@@ -42,7 +42,7 @@ def check(tmp_path: Path) -> Check:
         }
         record = DesignRecord.model_validate({"contracts": [contract]})
         (tmp_path / "reader").write_text(secret)
-        request = synthetic_request(record, "orders", "production", path, (("main", url),))
+        request = build_synthetic_request(record, "orders", "production", path, (("main", url),))
         return probes.run(request, probes.Access.read(networks, tmp_path, "reader")).problem
 
     return run

@@ -16,7 +16,7 @@ from django.utils import timezone
 from registry import probes
 from registry.errors import Conflict, Invalid, NotAllowed
 from registry.models import Event, Integration, Person, SyntheticCheck, SyntheticCheckHour, SyntheticCheckOutage
-from registry.monitoring.alerts import Alert, alerts
+from registry.monitoring.alerts import Alert, list_alerts
 from registry.monitoring.subject import Subject
 from registry.monitoring.synthetic_requests import SyntheticRequest
 from registry.record import DesignRecord
@@ -239,5 +239,5 @@ def test_an_amqp_contract_is_checked_at_the_broker_of_its_environment(
 
 def test_failed_checks_raise_an_alert_for_integrations_without_calls_too() -> None:
     record = DesignRecord.model_validate({"overview": {"type": "asynchronous"}})
-    found = alerts(Subject("orders", "Orders", "1.0", record, (), ""))
+    found = list_alerts(Subject("orders", "Orders", "1.0", record, (), ""))
     assert [each.name for each in found if isinstance(each, Alert)] == ["IntegrationCheckFailed"]
