@@ -11,7 +11,7 @@ from api import shapes
 from api.auth import People
 from api.problems import Refused
 from registry.models import Integration, Revision, Version, find_version
-from registry.models.versions import ALIASES, NUMBERED
+from registry.models.versions import ALIASES, VERSION_PATTERN
 
 
 class Endpoint(APIView):
@@ -56,7 +56,7 @@ def revision(slug: str, version: str) -> Revision:
 
 def named(owner: Integration, name: str) -> Version:
     """Return the version that a query parameter names. Refuse the query if the text isn't a version."""
-    if name not in ALIASES and not NUMBERED.fullmatch(name):
+    if name not in ALIASES and not VERSION_PATTERN.fullmatch(name):
         raise Refused("invalid", f"{name[:20]!r} is not a version.", fix="Write one such as 1.0, draft or in-force.")
     found = find_version(owner, name)
     if found is None:

@@ -22,7 +22,7 @@ class Verify(Endpoint):
     @described(shapes.Verification, "not-found", operation_id="verify")
     def get(self, request: Request, digest: str) -> Response:
         """Verify all signatures for a content hash, a release hash or a release's ETag."""
-        found = verification.verify(verification.hash_in(digest))
+        found = verification.verify(verification.extract_hash(digest))
         if not found.is_known:
             raise Refused("not-found", "No review or release has this hash.")
         return said(

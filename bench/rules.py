@@ -159,9 +159,9 @@ def story(key: int, document: dict[str, Any], by: Any) -> Iterator[Any]:
         revision.approved_at = None if state == "draft" else now
         revision.content_hash = "0" * 64
         yield revision
-        yield from indexing._contracts(revision, record)
-        yield from indexing._topics(revision, record)
-        yield from indexing._events(revision, record)
+        yield from indexing._build_contract_rows(revision, record)
+        yield from indexing._build_topic_rows(revision, record)
+        yield from indexing._build_event_rows(revision, record)
 
 
 # --- what it costs ----------------------------------------------------------------------------------------------------
@@ -185,13 +185,13 @@ def measure(size: int) -> dict[str, Any]:
         if not any(each.is_call for each in own.calls):
             continue
         with CaptureQueriesContext(connection) as asked:
-            landscapes.around(own)
+            landscapes.load_landscape(own)
         statements.add(len(asked))
-        took.append(timed(partial(landscapes.findings, revision, record)))
-        near.append(len(landscapes.calls_near(own)[0]))
-        sql.append(timed(partial(landscapes.calls_near, own)))
+        took.append(timed(partial(landscapes.list_findings, revision, record)))
+        near.append(len(landscapes.load_nearby_calls(own)[0]))
+        sql.append(timed(partial(landscapes.load_nearby_calls, own)))
     begun = time.perf_counter()
-    found = survey(landscapes.everything())
+    found = survey(landscapes.load_all_facts())
     return {
         "integrations": size,
         "statements": f"{min(statements)}-{max(statements)}",

@@ -19,7 +19,7 @@ from registry import permissions
 from registry.dead_letters import undecided
 from registry.models import Comment, Integration, Override, Person, RedriveJob, Review, Thread, Visit
 from registry.models import inbox as queries
-from registry.models.people import display_name
+from registry.models.people import select_display_name
 from registry.quantities.plurals import format_count
 
 MAX_SHOWN = 20
@@ -72,14 +72,14 @@ class Task:
 
 def inbox(request: PageRequest) -> HttpResponse:
     by = signed_in(request)
-    held = permissions.held(by)
-    drafts = _cut(queries.drafts(by, limit=MAX_SHOWN + 1))
-    present = queries.present(by)
+    held = permissions.get_permissions(by)
+    drafts = _cut(queries.list_drafts(by, limit=MAX_SHOWN + 1))
+    present = queries.check_presence(by)
     waiting = {
         "to_sign": _to_sign(by),
         "to_second": _redrives_to_approve(by, held),
         "to_answer": _first(Thread.objects.waiting_for(by), "path", *OF_REVISION) if present.has_threads else NOTHING,
-        "changed": _first(Visit.objects.changed(by), *OF_VISIT, *_name_of("review__ended_by"))
+        "changed": _first(Visit.objects.with_changes_for(by), *OF_VISIT, *_name_of("review__ended_by"))
         if present.has_visits
         else NOTHING,
     }
@@ -97,10 +97,10 @@ def inbox(request: PageRequest) -> HttpResponse:
     context = waiting | {
         "tasks": sorted(tasks, key=lambda task: (task.urgency, task.moment)),
         "is_cut": any(each.count.endswith("+") for each in waiting.values()),
-        "submitted": _cut(queries.submitted(by, limit=MAX_SHOWN + 1)),
+        "submitted": _cut(queries.list_submitted(by, limit=MAX_SHOWN + 1)),
         "drafts": drafts,
-        "recent": queries.recently_approved(limit=MAX_RECENT),
-        "running": queries.active_overrides(limit=MAX_RECENT),
+        "recent": queries.list_recently_approved(limit=MAX_RECENT),
+        "running": queries.list_active_overrides(limit=MAX_RECENT),
         "burning": burning,
         "may_edit": "write_record" in held,
         "is_empty": not present.has_integrations,
@@ -128,7 +128,7 @@ def _name_of(person: str) -> tuple[str, ...]:
 
 
 def _to_sign(by: Person) -> Waiting:
-    found = Review.objects.waiting_for(by).annotate(author=display_name("submitted_by"))
+    found = Review.objects.waiting_for(by).annotate(author=select_display_name("submitted_by"))
     return _cut(found.values_list(*OF_REVIEW, *SIZE, "author", named=True)[: MAX_SHOWN + 1])
 
 

@@ -10,7 +10,7 @@ from django.http import QueryDict
 from console import navigation
 from console.requests import PageRequest
 from registry.models import ME, NOBODY, ListPreference, Person
-from registry.models.lists import view_tabs
+from registry.models.lists import list_view_tabs
 from registry.record import labels
 
 MAX_VALUE_LENGTH = 200
@@ -133,7 +133,7 @@ def head(asked: ListQuery, by: Person) -> dict[str, Any]:
     """Return the context for components/list_head.html: the saved views that this user can open, and the columns."""
     shown = {each.name for each in asked.columns}
     return {
-        "views": view_tabs(by, asked.listing.page),
+        "views": list_view_tabs(by, asked.listing.page),
         "columns_offered": [(each, each.name in shown) for each in asked.listing.columns],
     }
 

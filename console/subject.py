@@ -7,7 +7,7 @@ from django.http import Http404
 from django.shortcuts import get_object_or_404
 
 from registry import permissions
-from registry.models import Integration, Person, Revision, Version, find_version, version_of
+from registry.models import Integration, Person, Revision, Version, find_version, to_version
 
 
 def find(slug: str) -> Integration:
@@ -47,7 +47,7 @@ def version(integration: Integration, name: str) -> Version:
     """
     if not name:
         assert integration.current is not None
-        return version_of(integration.current)
+        return to_version(integration.current)
     found = find_version(integration, name)
     if found is None:
         raise Http404(f"There is no version {name!r}.")

@@ -72,5 +72,5 @@ def uploaded(request: PageRequest) -> tuple[str, bytes] | None:
     if len(files) < 2:
         return files[0] if files else None
     folders = {path.partition("/")[0] for path, _ in files}
-    with uploads.as_invalid():
+    with uploads.convert_errors():
         return folders.pop() if len(folders) == 1 else f"{len(files):,} files", archives.pack(files)

@@ -41,7 +41,7 @@ class Told:
     def save_model(self, request: HttpRequest, row: Any, form: Any, change: bool) -> None:
         # Lock the users, so that their right to sign can't change while they are signing.
         held = row.user_set.values_list("pk", flat=True) if isinstance(row, Group) and change else [row.pk]
-        locks.people(key for key in held if key)
+        locks.lock_people(key for key in held if key)
         super().save_model(request, row, form, change)  # type: ignore[misc]
 
     def save_related(self, request: HttpRequest, form: Any, formsets: Any, change: bool) -> None:
@@ -77,7 +77,7 @@ class PersonAdmin(Told, UserAdmin):  # type: ignore[type-arg]
         response = super().user_change_password(request, id, form_url)
         for person in Person.objects.filter(pk__in=before):
             if person.password != before[person.pk]:
-                passwords.was_set(person, by=request.user)  # type: ignore[arg-type]
+                passwords.record_password_set(person, by=request.user)  # type: ignore[arg-type]
         return response
 
 

@@ -10,7 +10,7 @@ class RegistryConfig(AppConfig):
     default_auto_field = "django.db.models.BigAutoField"
 
     def ready(self) -> None:
-        from registry.services.operations.deploy_checks import check_map, production_settings
+        from registry.services.operations.deploy_checks import check_map, check_production_settings
 
-        checks.register(production_settings, deploy=True)
+        checks.register(check_production_settings, deploy=True)
         checks.register(check_map, deploy=True)

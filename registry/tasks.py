@@ -54,7 +54,7 @@ def remind() -> None:
 
 @shared_task(name="registry.tasks.survey")  # type: ignore[untyped-decorator]
 def survey() -> None:
-    surveys.take()
+    surveys.run()
 
 
 @shared_task(name="registry.tasks.prune_uploads")  # type: ignore[untyped-decorator]
@@ -74,7 +74,7 @@ def keep_time() -> None:
     overrides.expire_due()
     schedules.release_due()
     rollouts.watch()
-    delegations.announce_begun()
+    delegations.announce_started()
 
 
 @shared_task(name="registry.tasks.prune_instances")  # type: ignore[untyped-decorator]

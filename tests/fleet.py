@@ -10,7 +10,7 @@ from django.utils import timezone
 from registry.live.rollouts import digest
 from registry.models import Environment, Integration, Person, Release, Rollout, System
 from registry.services.live import instances, releases, rollouts
-from registry.services.live.instances import Counters, Reported
+from registry.services.live.instances import Counters, IntegrationReport
 
 SLUG = "orders-to-payments"
 
@@ -45,9 +45,9 @@ class Fleet:
             totals.update({"calls": 100} | (with_new_version if is_chosen else {}))
             version = served["rollout"] if is_chosen else served
             counters = {"payments-api": Counters(totals["calls"], totals["failures"], rejected=totals["rejected"])}
-            self.report(name, Reported(served["release"], version["content_hash"], counters=counters), at)
+            self.report(name, IntegrationReport(served["release"], version["content_hash"], counters=counters), at)
 
-    def report(self, name: str, reported: Reported, at: datetime | None = None) -> None:
+    def report(self, name: str, reported: IntegrationReport, at: datetime | None = None) -> None:
         instances.report(
             system=System.objects.get(slug="order-service"),
             environment=self.environment,

@@ -103,9 +103,11 @@ class DescriptionList(Endpoint):
         by, owner = person(request), integration(slug)
         permissions.require_writer(by, owner)
         wanted = query_params.of(request, {"filename": (), "main": (), "contract": (), "only": ()})
-        with uploads.as_invalid(wanted["filename"]):
+        with uploads.convert_errors(wanted["filename"]):
             folder = Folder.from_upload(imports.file_in(request), wanted["filename"])
-        selection = description_updates.Selection(wanted["contract"], uploads.selected(wanted["only"]), wanted["main"])
+        selection = description_updates.Selection(
+            wanted["contract"], uploads.split_selection(wanted["only"]), wanted["main"]
+        )
         draft = description_updates.apply(owner, description_updates.read(owner, folder, selection), by=by)
         return said(DescriptionUpdate(**dict(_listed(draft or _revision(slug, ""))), changed=draft is not None))
 
@@ -126,8 +128,8 @@ class OneDescription(Endpoint):
     def get(self, request: Request, slug: str, name: str) -> FileResponse:
         """Download a description byte for byte as it was imported. Several files come as a zip archive."""
         wanted = query_params.of(request, {"version": (), "file": ()})
-        kept = get_object_or_404(Description.objects.of(_revision(slug, wanted["version"])), name=name)
-        file = descriptions.file_of(kept, wanted["file"])
+        kept = get_object_or_404(Description.objects.for_revision(_revision(slug, wanted["version"])), name=name)
+        file = descriptions.get_file(kept, wanted["file"])
         if file is None:
             raise Http404
         return FileResponse(io.BytesIO(file[1]), as_attachment=True, filename=file[0], content_type=imports.TYPES[0])
@@ -153,7 +155,7 @@ def _listed(revision: Revision) -> ApiDescriptions:
             saved_at=each.saved_at,
             url=f"{url(revision.integration.slug)}/descriptions/{each.name}?version={revision.version}",
         )
-        for each in Description.objects.of(revision)
+        for each in Description.objects.for_revision(revision)
     ]
     verdict = verdicts.Verdict() if revision.approved_at else verdicts.judge_draft(revision.based_on, revision)
     not_compared = [f"Not compared: {sentence}" for sentence in verdict.not_compared]

@@ -65,7 +65,7 @@ class Export(Endpoint):
             raise Refused("not-found", "There is no such export.", fix=f"Valid values: {', '.join(NAMES)}.")
         owner, asked = integration(slug), query_params.of(request, {"version": (), "contract": ()})
         version = named(owner, asked["version"] or ("in-force" if owner.in_force_id else "draft"))
-        file = exports.download(version, exporter, asked["contract"])
+        file = exports.build_download(version, exporter, asked["contract"])
         if file is None:
             fix = "The Exports tab of the integration lists its files."
             raise Refused("not-found", f"Version {version} has no content for this file.", fix=fix)

@@ -9,7 +9,7 @@ from api import query_params
 from api.authoring import shapes
 from api.endpoints import Endpoint, said
 from api.openapi_decorators import PLACE_HELP, described, query
-from registry.models import Survey, SurveyFinding, keyset
+from registry.models import Survey, SurveyFinding, paginate
 from registry.rules import CROSS_RULES
 
 FILTERS: dict[str, tuple[str, ...]] = {
@@ -38,7 +38,7 @@ class LandscapeFindings(Endpoint):
         """List findings across integrations, the most severe first. Each finding is listed once."""
         wanted = query_params.of(request, FILTERS)
         cursor, size = wanted.pop("cursor"), query_params.size(wanted.pop("size"), default=50, limit=200)
-        page = keyset(SurveyFinding.objects.listing(**wanted), order="id", cursor=cursor, size=size)
+        page = paginate(SurveyFinding.objects.listing(**wanted), order="id", cursor=cursor, size=size)
         survey = Survey.objects.first()
         return said(
             shapes.LandscapeFindings(

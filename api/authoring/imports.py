@@ -56,7 +56,7 @@ class Import(Endpoint):
         an integration or to update a draft.
         """
         wanted = query_params.of(request, {"filename": (), "as": FORMATS, "only": (), "main": ()})
-        options = ImportOptions(only=uploads.selected(wanted["only"]), main=wanted["main"])
+        options = ImportOptions(only=uploads.split_selection(wanted["only"]), main=wanted["main"])
         content = file_in(request)
         try:
             found = uploads.read(bodies.in_utf8(request._request, content), wanted["filename"], wanted["as"], options)
@@ -66,7 +66,7 @@ class Import(Endpoint):
             shapes.ImportedFile(
                 format=found.format,
                 title=found.title,
-                sha256=uploads.digest(content),
+                sha256=uploads.compute_digest(content),
                 document=found.document,
                 understood=[note_shape(each) for each in found.understood],
                 left_out=[note_shape(each) for each in found.left_out],

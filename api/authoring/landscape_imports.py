@@ -64,7 +64,7 @@ class LandscapeImport(Endpoint):
         by = person(request)
         permissions.require_landscape_importer(by)
         wanted = query_params.of(request, {"filename": (), "apply": BOOLEANS})
-        plan = landscape_imports.plan(
+        plan = landscape_imports.build_plan(
             bodies.in_utf8(request._request, imports.file_in(request)), wanted["filename"], by=by
         )
         if applied := wanted["apply"] == "true":

@@ -14,7 +14,7 @@ from api.endpoints import Endpoint, said
 from api.openapi_decorators import described
 from api.shapes import Shape, Text
 from registry import permissions
-from registry.models import version_of
+from registry.models import to_version
 from registry.services.authoring import plans, verdicts
 from registry.services.review import applying
 
@@ -107,7 +107,7 @@ class Plan(Endpoint):
     def post(self, request: Request) -> Response:
         """Check design records with all rules, and compare them with the registry. Nothing is saved."""
         asks = bodies.shaped(request, RecordFiles, max_size=MAX_BODY_SIZE)
-        return said(RecordPlan(items=[_shape(each) for each in plans.plan(_request(asks), by=person(request))]))
+        return said(RecordPlan(items=[_shape(each) for each in plans.build_plan(_request(asks), by=person(request))]))
 
 
 class Apply(Endpoint):
@@ -122,8 +122,8 @@ class Apply(Endpoint):
         return said(RecordPlan(items=[_shape(each) for each in steps]))
 
 
-def _request(asks: RecordFiles) -> plans.Request:
-    return plans.Request(asks.files, asks.house_rules, asks.submit, asks.force)
+def _request(asks: RecordFiles) -> plans.PlanRequest:
+    return plans.PlanRequest(asks.files, asks.house_rules, asks.submit, asks.force)
 
 
 def _shape(step: plans.Step) -> PlanStep:
@@ -139,7 +139,7 @@ def _shape(step: plans.Step) -> PlanStep:
         )
         for line, each in step.findings
     ]
-    old = version_of(step.current) if step.current else None
+    old = to_version(step.current) if step.current else None
     in_force = step.current.integration.in_force if step.current else None
     verdict, difference = verdicts.Verdict(), None
     if step.file:

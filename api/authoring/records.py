@@ -18,7 +18,7 @@ from api.problems import Refused
 from api.query_params import Choices
 from registry import permissions, scoping
 from registry.diff import assess, breaks, compare
-from registry.models import NOBODY, Integration, Review, Revision, Version, find_version, keyset
+from registry.models import NOBODY, Integration, Review, Revision, Version, find_version, paginate
 from registry.record import DesignRecord
 from registry.record.upgrades import upgrade
 from registry.services.authoring import integrations, revisions, verdicts
@@ -79,7 +79,7 @@ class IntegrationList(Endpoint):
         order = wanted.pop("order") or "name"
         field = ("-" if order.startswith("-") else "") + ORDERS[order.removeprefix("-")]
         found = Integration.objects.listing(search=wanted.pop("q"), **wanted).with_tags()
-        page = keyset(found, order=field, cursor=cursor, size=size)
+        page = paginate(found, order=field, cursor=cursor, size=size)
         return said(
             record_shapes.IntegrationPage(
                 items=[integration_shape(each) for each in page.rows],
@@ -200,7 +200,7 @@ class RevisionFindings(Endpoint):
                 fix=each.fix,
                 others=[record_shapes.Elsewhere.model_validate(asdict(other)) for other in each.others],
             )
-            for each in revisions.findings(found)
+            for each in revisions.list_findings(found)
         ]
         return said(record_shapes.Findings(version=found.version, etag=found.etag, items=items))
 

@@ -44,7 +44,7 @@ class TopicList(Endpoint):
         """List the topics and queues of active integrations by name."""
         wanted = query_params.of(request, TOPIC_FILTERS)
         cursor, size = wanted.pop("cursor"), query_params.size(wanted.pop("size"), default=50, limit=200)
-        page = read.topics_page(wanted, cursor=cursor, size=size)
+        page = read.paginate_topics(wanted, cursor=cursor, size=size)
         return said(
             shapes.TopicPage(
                 items=[shapes.TopicInBrief.model_validate(each, from_attributes=True) for each in page.rows],
@@ -60,7 +60,7 @@ class OneTopic(Endpoint):
     @described(shapes.DeclaredTopic, "not-found", operation_id="get_topic")
     def get(self, request: Request, topic: str) -> Response:
         """Get the description of a topic in each design record, and the differences."""
-        declared = read.declarations(topic)
+        declared = read.list_declarations(topic)
         if not declared:
             raise Http404
         return said(shapes.DeclaredTopic(name=topic, declarations=[_declaration(each) for each in declared]))
@@ -79,7 +79,7 @@ class EventList(Endpoint):
         """List the event types of active integrations."""
         wanted = query_params.of(request, EVENT_FILTERS)
         cursor, size = wanted.pop("cursor"), query_params.size(wanted.pop("size"), default=50, limit=200)
-        page = read.events_page(wanted, cursor=cursor, size=size)
+        page = read.paginate_events(wanted, cursor=cursor, size=size)
         return said(
             shapes.EventPage(
                 items=[shapes.EventInBrief.model_validate(each, from_attributes=True) for each in page.rows],
@@ -96,7 +96,7 @@ class OneEvent(Endpoint):
     def get(self, request: Request, event: str) -> Response:
         """Get the description of an event type in each design record. Different values of `schema_hash` mean different
         schemas."""
-        declared = read.event_declarations(event)
+        declared = read.list_event_declarations(event)
         if not declared:
             raise Http404
         return said(shapes.DeclaredEvent(type=event, declarations=[_event(each) for each in declared]))
@@ -120,7 +120,7 @@ def _declaration(declared: Declaration) -> shapes.TopicDeclaration:
         ordering_scope=row.ordering_scope,
         deduplication=row.deduplication,
         deduplication_window=row.deduplication_window,
-        differs=[each for each in read.COMPARED if each in declared.differing],
+        differs=[each for each in read.COMPARED_FIELDS if each in declared.differing],
     )
 
 

@@ -24,7 +24,7 @@ from registry.dead_letters import actions
 from registry.dead_letters.redrives import jobs, returns
 from registry.dead_letters.redrives.jobs import Progress
 from registry.dead_letters.redrives.selector import AGES, Selector, read_facts
-from registry.models import DeadLetter, DeadLetterSource, IndexedParty, Integration, Person, RedriveJob, keyset
+from registry.models import DeadLetter, DeadLetterSource, IndexedParty, Integration, Person, RedriveJob, paginate
 
 CHOSEN_BY = ("error_class", "event_type", "ordering_key", "wire_id", "assignee", "q", "age", "since", "until")
 FILTERS: dict[str, tuple[str, ...]] = {
@@ -81,7 +81,7 @@ class SourceList(Endpoint):
         wanted = query_params.of(request, {"cursor": (), "size": ()})
         found = DeadLetterSource.objects.select_related("integration", "broker__environment")
         size = query_params.size(wanted["size"], default=50, limit=200)
-        page = keyset(found, order="id", cursor=wanted["cursor"], size=size)
+        page = paginate(found, order="id", cursor=wanted["cursor"], size=size)
         return said(
             shapes.SourcePage(
                 items=[source_shape(each) for each in page.rows],
@@ -125,7 +125,7 @@ class OneLetter(Endpoint):
     @described(shapes.WholeLetter, "not-found", operation_id="get_dead_letter", tags=["dead letters"])
     def get(self, request: Request, key: int) -> Response:
         """Get a dead letter with its body and headers as text. Masked values stay masked."""
-        readable = DeadLetter.objects.filter(source__in=permissions.readable_sources(person(request)))
+        readable = DeadLetter.objects.filter(source__in=permissions.select_readable_sources(person(request)))
         letter = readable.select_related("source", "assignee").filter(pk=key).first()
         if letter is None:
             raise Http404
@@ -157,7 +157,7 @@ class RedriveList(Endpoint):
         owner, wanted = source(key), query_params.of(request, {"cursor": (), "size": ()})
         found = RedriveJob.objects.filter(source=owner).select_related("requested_by", "approved_by")
         size = query_params.size(wanted["size"], default=20, limit=100)
-        page = keyset(found, order="-requested_at", cursor=wanted["cursor"], size=size)
+        page = paginate(found, order="-requested_at", cursor=wanted["cursor"], size=size)
         told = jobs.progress_of(page.rows)
         return said(
             shapes.Redrives(
@@ -250,7 +250,7 @@ class ResolvedReports(APIView):
 
 def source(key: int) -> DeadLetterSource:
     """Return the source with this ID, or raise Http404."""
-    if (held := DeadLetterSource.objects.placed().filter(pk=key).first()) is None:
+    if (held := DeadLetterSource.objects.with_related().filter(pk=key).first()) is None:
         raise Http404
     return held
 

@@ -13,7 +13,7 @@ from api.openapi_decorators import described
 from api.permissions import Services
 from registry.models.instances import LATENCY_BUCKETS_MS, REPORT_EVERY_SECONDS
 from registry.services.live import instances
-from registry.services.live.instances import Breaker, Counters, Refused, Reported
+from registry.services.live.instances import Breaker, Counters, IntegrationReport, Refusal
 
 
 class InstanceReports(APIView):
@@ -61,12 +61,12 @@ class InstanceReports(APIView):
         )
 
 
-def _reported(told: shapes.IntegrationReport) -> Reported:
-    return Reported(
+def _reported(told: shapes.IntegrationReport) -> IntegrationReport:
+    return IntegrationReport(
         release=told.release,
         content_hash=told.content_hash or "",
         applied_at=told.applied_at,
-        refused=Refused(told.refused.release, told.refused.reason) if told.refused else None,
+        refused=Refusal(told.refused.release, told.refused.reason) if told.refused else None,
         breakers={name: Breaker(each.state, each.since) for name, each in told.breakers.items()},
         counters={name: _counters(each) for name, each in told.counters.items()},
     )

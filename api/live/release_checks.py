@@ -80,7 +80,7 @@ class CanRelease(Endpoint):
         place = environment(wanted["environment"])
         found = named(owner, wanted["version"]).revision if wanted["version"] else owner.current
         assert found is not None
-        checks = release_checks.of_release(owner, found, place)
+        checks = release_checks.check_release(owner, found, place)
         return said(
             ReleaseChecks(
                 can_release=release_checks.is_possible(checks),
@@ -97,7 +97,7 @@ class CanRetire(Endpoint):
     @described(RetirementChecks, "not-found", operation_id="can_retire")
     def get(self, request: Request, slug: str) -> Response:
         """Check for open reviews, instances that still use the settings, and open dead letters."""
-        checks = release_checks.of_retirement(integration(slug))
+        checks = release_checks.check_retirement(integration(slug))
         return said(
             RetirementChecks(
                 can_retire=release_checks.is_possible(checks), checks=[ReleaseCheck(**asdict(each)) for each in checks]

@@ -13,10 +13,10 @@ from api.live import shapes
 from api.openapi_decorators import PLACE_PARAMETERS, described, query
 from api.problems import Refused
 from registry import permissions
-from registry.models import Environment, Integration, Override, Release, ScheduledRelease, keyset
+from registry.models import Environment, Integration, Override, Release, ScheduledRelease, paginate
 from registry.record.findings import Problem
 from registry.services.live import board, overrides, releases
-from registry.services.live.board import Standing
+from registry.services.live.board import EnvironmentStatus
 
 FILTERS: dict[str, tuple[str, ...]] = {"environment": (), "cursor": (), "size": ()}
 FILTER_PARAMETERS = (
@@ -39,7 +39,7 @@ class ReleaseList(Endpoint):
             found = found.filter(environment=environment(wanted["environment"]))
         shown = found.select_related("revision", "released_by", "environment", "integration")
         size = query_params.size(wanted["size"], default=50, limit=200)
-        page = keyset(shown.defer("body", "revision__document"), order="-id", cursor=wanted["cursor"], size=size)
+        page = paginate(shown.defer("body", "revision__document"), order="-id", cursor=wanted["cursor"], size=size)
         return said(
             shapes.ReleasePage(
                 items=[release_shape(each) for each in page.rows],
@@ -68,7 +68,7 @@ class RollBack(Endpoint):
                     )
                 ],
             )
-        made = releases.roll_back(target, by=by, reason=asks.reason, seen=asks.seen)
+        made = releases.roll_back(target, by=by, reason=asks.reason, seen_release=asks.seen)
         return said(release_shape(made), status=201)
 
 
@@ -81,7 +81,7 @@ class Promote(Endpoint):
         by, owner = person(request), integration(slug)
         permissions.require_releaser(by)
         asks = bodies.shaped(request, shapes.Promotion)
-        made = releases.promote(owner, environment(asks.environment), by=by, reason=asks.reason, seen=asks.seen)
+        made = releases.promote(owner, environment(asks.environment), by=by, reason=asks.reason, seen_release=asks.seen)
         return said(release_shape(made), status=201)
 
 
@@ -141,7 +141,7 @@ class Board(Endpoint):
         return said(
             shapes.Board(
                 approved=owner.in_force.version if owner.in_force else None,
-                environments=[board_line(each) for each in board.everywhere(owner)],
+                environments=[board_line(each) for each in board.list_environment_statuses(owner)],
             )
         )
 
@@ -161,7 +161,7 @@ def releases_of(owner: Integration, place: Environment) -> Any:
     return Release.objects.filter(integration=owner, environment=place).select_related("environment")
 
 
-def board_line(row: Standing) -> shapes.BoardLine:
+def board_line(row: EnvironmentStatus) -> shapes.BoardLine:
     source = row.environment.promoted_from
     return shapes.BoardLine(
         environment=row.environment.slug,

@@ -43,7 +43,7 @@ class RolloutList(Endpoint):
             )
         plan = rollouts.Plan(body.percent, body.minutes, body.tolerance_percent)
         started = rollouts.start(
-            revision, environment(body.environment), plan, by=by, reason=body.reason, seen=body.seen
+            revision, environment(body.environment), plan, by=by, reason=body.reason, seen_release=body.seen
         )
         return said(_shape(started), status=201)
 

@@ -19,7 +19,7 @@ from registry.live import wire
 from registry.live.settings_query import Grant, Served
 from registry.models import Environment, InstanceReport, System
 from registry.services.live import instances
-from registry.services.live.instances import Refused, Reported
+from registry.services.live.instances import IntegrationReport, Refusal
 
 TYPES = {"clusters": envoy.CLUSTER, "routes": envoy.ROUTES}
 MAX_LENGTH = 200
@@ -168,24 +168,24 @@ def _note(grant: Grant, kind: str, asked: DiscoveryRequest, version: str) -> Non
     )
 
 
-def _on(release: Served) -> Reported:
-    return Reported(release=release.number, content_hash=release.sha256)
+def _on(release: Served) -> IntegrationReport:
+    return IntegrationReport(release=release.number, content_hash=release.sha256)
 
 
-def _refused(grant: Grant, name: str, reason: str) -> dict[str, Reported]:
+def _refused(grant: Grant, name: str, reason: str) -> dict[str, IntegrationReport]:
     """Return the report for a refused version. A version contains all integrations, so the releases that are new in it
     count as refused, or all releases if none is new.
     """
     held = _held(grant, name)
-    new = [each for each in grant.releases if held.get(each.integration, Reported()).release != each.number]
+    new = [each for each in grant.releases if held.get(each.integration, IntegrationReport()).release != each.number]
     said = {each.integration: _on(each) for each in grant.releases}
     for each in new or grant.releases:
-        before = held.get(each.integration, Reported()) if new else Reported()
-        said[each.integration] = replace(before, refused=Refused(each.number, reason))
+        before = held.get(each.integration, IntegrationReport()) if new else IntegrationReport()
+        said[each.integration] = replace(before, refused=Refusal(each.number, reason))
     return said
 
 
-def _held(grant: Grant, name: str) -> dict[str, Reported]:
+def _held(grant: Grant, name: str) -> dict[str, IntegrationReport]:
     """Return the releases that the node uses, as last reported."""
     if "\x00" in name:
         return {}
@@ -193,7 +193,7 @@ def _held(grant: Grant, name: str) -> dict[str, Reported]:
         instance__system__slug=grant.system, instance__environment__slug=grant.environment, instance__name=name
     )
     said = rows.values_list("integration__slug", "release_number", "content_hash")
-    return {slug: Reported(release=number, content_hash=content_hash) for slug, number, content_hash in said}
+    return {slug: IntegrationReport(release=number, content_hash=content_hash) for slug, number, content_hash in said}
 
 
 def refusal(status: int, detail: str, headers: dict[str, str] | None = None) -> HttpResponse:

@@ -158,8 +158,8 @@ class AlertList(Endpoint):
         )
 
 
-def _reported(alert: AlertmanagerAlert) -> alerts.Reported:
-    return alerts.Reported(
+def _reported(alert: AlertmanagerAlert) -> alerts.AlertReport:
+    return alerts.AlertReport(
         integration=alert.labels.integration,
         environment=alert.labels.environment,
         fingerprint=alert.fingerprint,

@@ -23,7 +23,7 @@ def badge(request: HttpRequest, slug: str, environment: str) -> HttpResponse:
     place = Environment.objects.select_related("promoted_from").filter(slug=environment).first()
     if owner is None or place is None or owner.current is None:
         return problem(request, "not-found", "The integration or environment no longer exists.")
-    checks = release_checks.of_release(owner, owner.current, place)
+    checks = release_checks.check_release(owner, owner.current, place)
     failed = [each.name.replace("_", " ") for each in checks if each.state == "failed"]
     version = owner.current.version
     state = f"{version} blocked: {', '.join(failed)}" if failed else f"{version} can be released"

@@ -68,13 +68,13 @@ class Breakers(Collector):
 
     def collect(self) -> Iterator[Metric]:
         # Models can only be imported after Django has started, but this module is also needed before.
-        from registry.models.instances import SILENT_AFTER, TRAFFIC_KEPT
+        from registry.models.instances import SILENT_AFTER, TRAFFIC_RETENTION
 
         now = timezone.now()
         times: dict[str, Any] = {
             "silent_before": now - SILENT_AFTER,
             "forgotten_before": now - SILENT_AFTER - MISSED_FOR,
-            "idle_before": now - TRAFFIC_KEPT,
+            "idle_before": now - TRAFFIC_RETENTION,
             "trial_time": TRIAL_TIME,
         }
         with connection.cursor() as cursor:

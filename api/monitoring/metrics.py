@@ -85,7 +85,7 @@ class Contents(Collector):
                     family.add_metric([str(each) for each in values], float(amount or 0))
             yield family
         text = "Seconds since a worker last reported."
-        yield GaugeMetricFamily("registry_worker_silent_seconds", text, value=heartbeat.silent_seconds())
+        yield GaugeMetricFamily("registry_worker_silent_seconds", text, value=heartbeat.get_silent_seconds())
 
     def describe(self) -> Iterator[Metric]:
         """Return nothing, so that registering the collector doesn't query the database."""

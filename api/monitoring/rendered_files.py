@@ -14,7 +14,7 @@ from api.openapi_decorators import ETAG, IF_NONE_MATCH, described
 from api.problems import Refused
 from registry import monitoring
 from registry.services.monitoring import designs
-from registry.services.text import Reading
+from registry.services.text import Validator
 
 MEDIA_TYPES = ("application/yaml", "application/json")
 SHARED_SLACK = OpenApiParameter(
@@ -56,7 +56,7 @@ class Rendered(Endpoint):
         if rendering is None:
             valid = ", ".join(each.name for each in monitoring.RENDERINGS)
             raise Refused("not-found", "There is no such file.", fix=f"Valid values: {valid}.")
-        found = designs.fingerprint(slug)
+        found = designs.compute_fingerprint(slug)
         if slug and not found:
             raise Http404
         has_shared_slack = _parse_shared_slack(request)
@@ -66,7 +66,9 @@ class Rendered(Endpoint):
         if etags.unchanged(request.headers.get("If-None-Match"), etag):
             return HttpResponse(status=304, headers=headers)
         headers["Content-Disposition"] = f'inline; filename="{name}{rendering.ending}"'
-        subjects = (replace(subject, has_shared_slack_secret=has_shared_slack) for subject in designs.subjects(slug))
+        subjects = (
+            replace(subject, has_shared_slack_secret=has_shared_slack) for subject in designs.iter_subjects(slug)
+        )
         pieces = (piece.encode() for piece in rendering.write(subjects))
         return HttpResponse(pieces, content_type=f"{rendering.media_type}; charset=utf-8", headers=headers)
 
@@ -97,8 +99,8 @@ class EveryIntegrationRendered(Rendered):
 
 def _parse_shared_slack(request: Request) -> bool:
     choice = request.query_params.get(SHARED_SLACK.name, "true")
-    reading = Reading()
+    reading = Validator()
     if choice not in ("true", "false"):
-        reading.refuse(SHARED_SLACK.name, "is not a valid value", "Use true or false.")
+        reading.add_error(SHARED_SLACK.name, "is not a valid value", "Use true or false.")
     reading.done()
     return choice == "true"

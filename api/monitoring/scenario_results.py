@@ -134,9 +134,9 @@ def _version(owner: Integration, name: str) -> Version:
 
 
 def _results(version: Version) -> ScenarioResults:
-    found = scenario_results.last_results(version)
+    found = scenario_results.load_last_results(version)
     shown = []
-    for title in scenario_results.titles_of(version):
+    for title in scenario_results.list_titles(version):
         last = found.get(title)
         by = last and (last.person.username if last.person else last.system and last.system.slug)
         shown.append(

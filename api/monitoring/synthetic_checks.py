@@ -17,7 +17,7 @@ from registry import permissions
 from registry.models import Environment, Integration, SyntheticCheck, SyntheticCheckOutage
 from registry.record import DesignRecord
 from registry.services.monitoring import synthetic_checks
-from registry.services.monitoring.synthetic_checks import Possible
+from registry.services.monitoring.synthetic_checks import CheckTarget
 
 
 class NewSyntheticCheck(Shape):
@@ -92,8 +92,8 @@ class SyntheticCheckList(Endpoint):
         record = owner.in_force.record if owner.in_force else DesignRecord()
         return said(
             SyntheticChecks(
-                checks=[_result(each) for each in synthetic_checks.possible(owner, record)],
-                outages=[_outage(each) for each in synthetic_checks.outages(owner)],
+                checks=[_result(each) for each in synthetic_checks.list_targets(owner, record)],
+                outages=[_outage(each) for each in synthetic_checks.list_outages(owner)],
             )
         )
 
@@ -143,7 +143,7 @@ def _one(owner: Integration, environment: str, contract: str) -> SyntheticCheckR
     return _result(found)
 
 
-def _result(found: Possible) -> SyntheticCheckResult:
+def _result(found: CheckTarget) -> SyntheticCheckResult:
     check, request = found.check, found.request
     return SyntheticCheckResult(
         environment=found.environment.slug,

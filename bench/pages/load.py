@@ -163,11 +163,11 @@ def make_place(count: int) -> Place:
     Environment.objects.bulk_create(places)
     ReleaseCounter.objects.bulk_create(ReleaseCounter(environment=each, number=count) for each in places)
     found = [
-        *map(search_entries.of_system, named),
-        *map(search_entries.of_team, made),
-        *map(search_entries.of_environment, places),
+        *map(search_entries.build_system_row, named),
+        *map(search_entries.build_team_row, made),
+        *map(search_entries.build_environment_row, places),
     ]
-    tables.copy([search_entries.entry(row) for row in found])
+    tables.copy([search_entries.build_entry(row) for row in found])
     tags = Tag.objects.bulk_create(Tag(slug=f"tag-{n}") for n in range(TAGS))
     return Place(people, {each.slug: each for each in named}, teams, places, tags)
 
@@ -183,8 +183,8 @@ def _integration(design: records.Design, place: Place) -> Iterator[Model]:
     found = _findings(number)
     chain = list(_revisions(integration, design.document, STATES.get(turn, ("approved",)), author, at))
     (oldest, _), (newest, record) = chain[0], chain[-1]
-    indexing.project(integration, record)
-    indexing.weigh(integration, found, at=at)
+    indexing.copy_record_fields(integration, record)
+    indexing.set_finding_counts(integration, found, at=at)
     integration.current_id = newest.pk
     integration.in_force_id = oldest.pk if oldest.approved_at else None
     integration.state = "active" if oldest.approved_at else "proposed"
@@ -192,12 +192,12 @@ def _integration(design: records.Design, place: Place) -> Iterator[Model]:
     for revision, said in chain:
         yield revision
         yield Contribution(revision=revision, person=author, first_at=at)
-        yield from (row for made in indexing.rows(revision, said, found).values() for row in made)
+        yield from (row for made in indexing.build_rows(revision, said, found).values() for row in made)
         if revision.state != Revision.State.DRAFT:
             yield from _review(revision, place, author, at)
         if revision.approved_at:
             yield from _releases(revision, said, place, at)
-    yield from (search_entries.entry(row, integration) for row in pieces.rows(design.name, design.slug, record))
+    yield from (search_entries.build_entry(row, integration) for row in pieces.rows(design.name, design.slug, record))
     yield from (Tagging(integration=integration, tag=place.tags[each]) for each in {number % TAGS, number % 7})
     for kind in ("integration.created", "revision.saved"):
         subject = f"integration/{design.slug}"

@@ -7,7 +7,7 @@ from django.urls import reverse
 from django.utils.http import urlencode
 
 from bench.pages import bare, records
-from registry.models import IndexedEvent, IndexedTopic, Integration, Revision, keyset
+from registry.models import IndexedEvent, IndexedTopic, Integration, Revision, paginate
 
 FAR_PAGE = 400
 PAGE_SIZE = 50
@@ -103,7 +103,7 @@ def _at(name: str, *where: str, **query: str) -> Callable[[], str]:
 def _far_page() -> str:
     count = Integration.objects.count()
     before = min((FAR_PAGE - 1) * PAGE_SIZE, count - PAGE_SIZE)
-    page = keyset(Integration.objects.only("name"), order="name", size=before)
+    page = paginate(Integration.objects.only("name"), order="name", size=before)
     return f"{reverse('integrations')}?{urlencode({'cursor': page.next})}"
 
 

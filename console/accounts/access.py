@@ -10,7 +10,7 @@ from console.people import signed_in
 from console.requests import PageRequest
 from registry import permissions
 from registry.errors import DomainError
-from registry.models import Person, granted
+from registry.models import Person, filter_by_permission
 from registry.services.accounts import access as modes
 
 MAX_NAMED = 20
@@ -40,5 +40,9 @@ def access(request: PageRequest) -> HttpResponse:
 
 def _architects_without_team() -> QuerySet[Person]:
     """Select the architects who can edit almost nothing in strict mode."""
-    architects = Person.objects.filter(granted("write_record"), is_active=True, memberships__isnull=True)
-    return architects.exclude(pk__in=Person.objects.filter(granted("write_any_record"))).distinct().order_by("username")
+    architects = Person.objects.filter(filter_by_permission("write_record"), is_active=True, memberships__isnull=True)
+    return (
+        architects.exclude(pk__in=Person.objects.filter(filter_by_permission("write_any_record")))
+        .distinct()
+        .order_by("username")
+    )

@@ -59,7 +59,7 @@ class AwayForm(forms.Form):
         super().__init__(*args, **options)
         field = self.fields["delegate"]
         assert isinstance(field, forms.ModelChoiceField)
-        field.queryset = permissions.deputies_for(by).order_by("first_name", "last_name", "username")
+        field.queryset = permissions.select_deputies(by).order_by("first_name", "last_name", "username")
         field.label_from_instance = lambda person: f"{person.name} ({person.username})"  # type: ignore[method-assign,assignment]
         self.fields["starts_on"].initial = timezone.now().date()
 

@@ -15,7 +15,7 @@ from console.accounts.form_pages import Given
 from console.people import signed_in
 from console.requests import PageRequest
 from registry import permissions
-from registry.models import AuthenticatorApp, Membership, Passkey, Person, keyset
+from registry.models import AuthenticatorApp, Membership, Passkey, Person, paginate
 from registry.services.accounts import people
 
 SEARCHED = ("username", "first_name", "last_name", "email")
@@ -31,7 +31,7 @@ def everyone(request: PageRequest) -> HttpResponse:
     search = request.GET.get("q", "").replace("\x00", "")[:200]
     for word in search.split()[:8]:
         found = found.filter(Q(*((f"{field}__icontains", word) for field in SEARCHED), _connector=Q.OR))
-    page = keyset(found, order="username", cursor=request.GET.get("cursor", ""))
+    page = paginate(found, order="username", cursor=request.GET.get("cursor", ""))
     return render(request, "console/accounts/people.html", {"page": page, "search": search, "may_manage": may_manage})
 
 
@@ -56,7 +56,7 @@ def person(request: PageRequest, key: int) -> HttpResponse:
         messages.success(request, f"The access of {shown.name} is saved.")
         return redirect("people")
 
-    form = functools.partial(people_forms.AccessForm, initial=people_forms.initial(people.access_of(shown)))
+    form = functools.partial(people_forms.AccessForm, initial=people_forms.initial(people.get_access(shown)))
     return form_pages.answer(request, "console/accounts/person.html", form, submit, lambda: {"person": shown})
 
 

@@ -62,7 +62,7 @@ def access_in(given: dict[str, Any]) -> Access:
 
 
 def initial(access: Access) -> dict[str, Any]:
-    return {"roles": sorted(access.roles), **access.for_log()}
+    return {"roles": sorted(access.roles), **access.to_event_data()}
 
 
 def _checkboxes(label: str, choices: list[tuple[str, str]]) -> forms.Field:

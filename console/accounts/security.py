@@ -33,7 +33,7 @@ def security(request: PageRequest) -> HttpResponse:
         "recovery_codes": RecoveryCode.objects.filter(person=by).count(),
         "sessions": [
             (each, user_agents.describe(each.user_agent), each.session_key == request.session.session_key)
-            for each in sessions.active(by)[:MAX_SESSIONS]
+            for each in sessions.select_active(by)[:MAX_SESSIONS]
         ],
     }
     return render(request, "console/accounts/security.html", context)
@@ -43,7 +43,7 @@ def security(request: PageRequest) -> HttpResponse:
 def end_sessions(request: PageRequest, key: int | None = None) -> HttpResponse:
     """End one other session, or all others."""
     by = signed_in(request)
-    others = sessions.active(by).exclude(session_key=request.session.session_key)
+    others = sessions.select_active(by).exclude(session_key=request.session.session_key)
     count = sessions.end(others if key is None else others.filter(pk=key), by=by)
     return _done(request, f"{format_count(count, 'session')} ended.")
 
@@ -61,7 +61,7 @@ def password(request: PageRequest) -> HttpResponse:
 def add_app(request: PageRequest) -> HttpResponse:
     by = signed_in(request)
     if request.method != "POST" or SECRET not in request.session:
-        request.session[SECRET] = second_factors.new_secret()
+        request.session[SECRET] = second_factors.generate_secret()
     secret = request.session[SECRET]
 
     def submit(given: Given) -> HttpResponse:
@@ -70,7 +70,10 @@ def add_app(request: PageRequest) -> HttpResponse:
         return _done(request, "The authenticator app is added.", codes)
 
     def context() -> Given:
-        return {"secret": " ".join(textwrap.wrap(secret, 4)), "qr_code": _qr_code(second_factors.setup_url(by, secret))}
+        return {
+            "secret": " ".join(textwrap.wrap(secret, 4)),
+            "qr_code": _qr_code(second_factors.build_setup_url(by, secret)),
+        }
 
     lead = "Scan the QR code with the app, or enter the key."
     return _confirmed(request, "Add authenticator app", lead, submit, AppForm, context)
@@ -84,7 +87,7 @@ def add_passkey(request: PageRequest) -> HttpResponse:
         return _done(request, "The passkey is added.", codes)
 
     def context() -> Given:
-        options, request.session[CHALLENGE] = passkeys.challenge_to_add(site, by=by)
+        options, request.session[CHALLENGE] = passkeys.start_registration(site, by=by)
         return {"passkey_options": json.dumps(options)}
 
     lead = "Sign in with your fingerprint, face, PIN or security key."

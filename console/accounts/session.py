@@ -32,7 +32,7 @@ def begin(request: PageRequest, person: Person, method: str) -> None:
     auth.login(request, person)
     assert request.session.session_key is not None
     user_agent = request.headers.get("User-Agent", "")
-    sessions.started(by=person, session_key=request.session.session_key, method=method, user_agent=user_agent)
+    sessions.record_sign_in(by=person, session_key=request.session.session_key, method=method, user_agent=user_agent)
 
 
 def next_page(request: PageRequest, *, default: str = "home") -> str:

@@ -68,7 +68,7 @@ def passkey(request: PageRequest) -> HttpResponse:
         return _finish(request, person, SignIn.Method.PASSKEY, session.next_page(request))
 
     def context() -> Given:
-        options, request.session[CHALLENGE] = passkeys.challenge_to_sign_in(site)
+        options, request.session[CHALLENGE] = passkeys.start_authentication(site)
         return {"passkey_options": json.dumps(options)}
 
     return form_pages.answer(request, "registration/passkey.html", PasskeyForm, submit, context)

@@ -106,7 +106,7 @@ def _person(request: PageRequest, errand: dict[str, Any], identity: Identity) ->
     try:
         return single_sign_on.authenticate(identity)
     except NotAllowed:
-        attempts.failed(single_sign_on.owner(identity), "sso")
+        attempts.record_failure(single_sign_on.find_owner(identity), "sso")
         raise
 
 

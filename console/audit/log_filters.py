@@ -72,8 +72,8 @@ def _midnight(of: date) -> datetime:
 def _of_kind(text: str) -> Q:
     """Match a kind of event by the beginning of its technical name, or else by text in its description."""
     words = text.lower()
-    said = [kind for kind, told in event_names.WORDS.items() if words in kind or words in told.lower()]
-    is_beginning = any(kind.startswith(text) for kind in event_names.WORDS)
+    said = [kind for kind, told in event_names.LABELS.items() if words in kind or words in told.lower()]
+    is_beginning = any(kind.startswith(text) for kind in event_names.LABELS)
     return Q(kind__startswith=text) if is_beginning or not said else Q(kind__in=said)
 
 

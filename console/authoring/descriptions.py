@@ -15,9 +15,9 @@ from console.people import signed_in
 from console.requests import PageRequest
 from registry import importers
 from registry.errors import Conflict
-from registry.models import Description, Revision, keyset
+from registry.models import Description, Revision, paginate
 from registry.services.authoring import descriptions, readiness
-from registry.services.text import fitted
+from registry.services.text import truncate
 
 MAX_CHANGES = 30
 MAX_WORDS = 10
@@ -29,7 +29,7 @@ def overview(request: PageRequest, slug: str) -> HttpResponse:
     """List the descriptions and sources, and offer to submit a draft that they changed."""
     context = _context(request, slug)
     revision = context["revision"]
-    kept = list(Description.objects.of(revision).select_related("saved_by"))
+    kept = list(Description.objects.for_revision(revision).select_related("saved_by"))
     context["descriptions"] = [(each, importers.get_label(each.format)) for each in kept]
     context["sources"] = context["integration"].followed_sources.select_related("followed_by")
     changed = [each for each in kept if each.revision_id == revision.pk]
@@ -41,7 +41,7 @@ def overview(request: PageRequest, slug: str) -> HttpResponse:
 def _change(draft: Revision, changed: list[Description]) -> dict[str, Any]:
     assert draft.based_on is not None
     return {
-        "readiness": readiness.of(draft),
+        "readiness": readiness.assess(draft),
         "comparison": compared(draft.based_on.record, draft.record, limit=MAX_CHANGES),
         "change_note": f"Updated from the API description of {', '.join(each.name for each in changed[:10])}.",
     }
@@ -51,14 +51,14 @@ def _change(draft: Revision, changed: list[Description]) -> dict[str, Any]:
 def reference(request: PageRequest, slug: str, name: str) -> HttpResponse:
     """Show the entries of a description that contain all words of the search."""
     context = _context(request, slug)
-    kept = get_object_or_404(Description.objects.of(context["revision"]), name=name)
-    asked = {each: fitted(request.GET.get(each, ""), 500).strip() for each in ("q", "kind", "entry")}
+    kept = get_object_or_404(Description.objects.for_revision(context["revision"]), name=name)
+    asked = {each: truncate(request.GET.get(each, ""), 500).strip() for each in ("q", "kind", "entry")}
     found = kept.entries.filter(name=asked["entry"]) if asked["entry"] else kept.entries.all()
     for word in asked["q"].casefold().split()[:MAX_WORDS]:
         found = found.filter(words__contains=word)
     kinds = list(found.values_list("kind").annotate(count=Count("id")).order_by("kind"))
     found = found.filter(kind=asked["kind"]) if asked["kind"] else found
-    page = keyset(found.defer("words"), order="id", cursor=request.GET.get("cursor", ""), size=PAGE_SIZE)
+    page = paginate(found.defer("words"), order="id", cursor=request.GET.get("cursor", ""), size=PAGE_SIZE)
     context |= {"description": kept, "asked": asked, "kinds": kinds, "page": page}
     return render(request, "console/authoring/descriptions/reference.html", context)
 
@@ -66,8 +66,8 @@ def reference(request: PageRequest, slug: str, name: str) -> HttpResponse:
 @require_safe
 def download(request: PageRequest, slug: str, name: str) -> FileResponse:
     revision = subject.revision(subject.find(slug), request.GET.get("revision", ""))
-    kept = get_object_or_404(Description.objects.of(revision), name=name)
-    file = descriptions.file_of(kept, request.GET.get("file", ""))
+    kept = get_object_or_404(Description.objects.for_revision(revision), name=name)
+    file = descriptions.get_file(kept, request.GET.get("file", ""))
     if file is None:
         raise Http404("The description has no such file.")
     return FileResponse(

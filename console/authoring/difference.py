@@ -9,7 +9,7 @@ from console import subject
 from console.comparison import MAX_CHANGES, compared
 from console.people import signed_in
 from console.requests import PageRequest
-from registry.models import Version, version_of
+from registry.models import Version, to_version
 from registry.record import SECTIONS
 from registry.services.authoring import verdicts
 
@@ -53,7 +53,7 @@ def difference(request: PageRequest, slug: str) -> HttpResponse:
 def _before(new: Version) -> Version | None:
     """Return the version to compare with by default: the one that `new` is based on."""
     base = new.revision.based_on
-    return version_of(base) if base else None
+    return to_version(base) if base else None
 
 
 def _view(request: PageRequest) -> str:

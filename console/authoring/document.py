@@ -32,7 +32,7 @@ def document(request: PageRequest, slug: str) -> HttpResponse:
     version = subject.version(integration, request.GET.get("revision", ""))
     version.revision.integration = integration
     record = version.record
-    findings = revisions.findings(version.revision) if version.state in OPEN else []
+    findings = revisions.list_findings(version.revision) if version.state in OPEN else []
     topology = render_topology_svg(record)
     context = subject.head(integration, by=signed_in(request), tab="design") | {
         "version": version,
@@ -48,7 +48,7 @@ def document(request: PageRequest, slug: str) -> HttpResponse:
         "topology_fits": _width(topology) <= MAX_SHRUNK_WIDTH,
         "saga": mark_safe(render_saga_svg(record)) if record.saga.steps else "",  # noqa: S308
         "pact_files": lambda: build_pacts(record),
-        "scenario_results": scenario_results.last_results(version),
+        "scenario_results": scenario_results.load_last_results(version),
         "sign_offs": _sign_offs(version),
     }
     return render(request, "console/authoring/document/page.html", context)

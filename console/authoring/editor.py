@@ -325,7 +325,7 @@ def _page(sheet: Sheet, *, status: int = 200, part: str = "", only: str = "") ->
 def shown(sheet: Sheet) -> dict[str, Any]:
     """Return the template context of a sheet."""
     section = sheet.section
-    found = revisions.found_on_saving(sheet.draft, sheet.record)
+    found = revisions.check_record_cached(sheet.draft, sheet.record)
     form = fields.form(section, sheet.text, sheet.reading, found, focus=sheet.focus, said=sheet.said)
     remarks = progress.summary(form)
     noted = [each.name for each in fields.walk(form) if each.problem or each.findings or getattr(each, "fits", False)]

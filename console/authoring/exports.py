@@ -11,9 +11,9 @@ from console.people import signed_in
 from console.requests import PageRequest
 from registry import exporters
 from registry.exporters.markdown import Cover
-from registry.models.versions import version_of
+from registry.models.versions import to_version
 from registry.record import DesignRecord
-from registry.services.authoring.exports import cover, download
+from registry.services.authoring.exports import build_cover, build_download
 
 
 @dataclass(frozen=True, slots=True)
@@ -36,7 +36,7 @@ class Row:
 def exports(request: PageRequest, slug: str) -> HttpResponse:
     integration = subject.find(slug)
     revision = subject.revision(integration, request.GET.get("revision", ""))
-    about = cover(revision)
+    about = build_cover(revision)
     context = subject.head(integration, by=signed_in(request), tab="exports") | {
         "revision": revision,
         "groups": [(title, list(_rows(revision.record, about, group))) for title, group in exporters.GROUPS.items()],
@@ -61,7 +61,7 @@ def export(request: PageRequest, slug: str, name: str) -> HttpResponse:
     if exporter is None:
         raise Http404(f"There is no export called {name!r}.")
     revision = subject.revision(subject.find(slug), request.GET.get("revision", ""))
-    file = download(version_of(revision), exporter, request.GET.get("contract", ""))
+    file = build_download(to_version(revision), exporter, request.GET.get("contract", ""))
     if file is None:
         raise Http404("This record has no content for this file.")
     return HttpResponse(file.content, headers=file.headers)

@@ -5,7 +5,7 @@ from django.http import HttpResponse
 from django.shortcuts import render
 
 from console.requests import PageRequest
-from registry.models import Survey, SurveyFinding, keyset
+from registry.models import Survey, SurveyFinding, paginate
 from registry.rules import RULES
 
 MAX_LENGTH = 60
@@ -22,7 +22,7 @@ def findings(request: PageRequest) -> HttpResponse:
         by_severity[severity] = by_severity.get(severity, 0) + count
     context = {
         "survey": Survey.objects.first(),
-        "page": keyset(SurveyFinding.objects.listing(**asked), order="id", cursor=cursor),
+        "page": paginate(SurveyFinding.objects.listing(**asked), order="id", cursor=cursor),
         "asked": asked,
         "is_filtered": any(asked.values()),
         "rules": [(code, RULES[code].title if code in RULES else code, count) for code, count in by_rule.items()],

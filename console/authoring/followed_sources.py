@@ -62,7 +62,7 @@ def follow(request: PageRequest, slug: str) -> HttpResponse:
 
 def _followed(form: SourceForm, integration: Integration, by: Person) -> FollowedSource | None:
     given = dict(form.cleaned_data)
-    selection = Selection(given.pop("contract"), uploads.selected(given.pop("only")), given.pop("main_file"))
+    selection = Selection(given.pop("contract"), uploads.split_selection(given.pop("only")), given.pop("main_file"))
     try:
         return followed_sources.follow(integration, **given, selection=selection, by=by)
     except (Invalid, Conflict) as refused:

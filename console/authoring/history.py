@@ -14,7 +14,7 @@ from console.people import signed_in
 from console.requests import PageRequest
 from registry import permissions
 from registry.errors import DomainError, Invalid, Stale
-from registry.models import Integration, Review, Revision, Version, keyset
+from registry.models import Integration, Review, Revision, Version, paginate
 from registry.record import labels
 from registry.services.authoring import revisions
 
@@ -33,7 +33,7 @@ def history(request: PageRequest, slug: str) -> HttpResponse:
         .defer("document", "section_hashes", "based_on__document", "based_on__section_hashes")
         .prefetch_related(Prefetch("reviews", rounds), "reviews__sign_offs")
     )
-    page = keyset(found, order="-number", cursor=request.GET.get("cursor", ""), size=MAX_REVISIONS)
+    page = paginate(found, order="-number", cursor=request.GET.get("cursor", ""), size=MAX_REVISIONS)
     context = subject.head(integration, by=signed_in(request), tab="history") | {
         "page": page,
         "entries": timeline.entries(integration, page.rows),

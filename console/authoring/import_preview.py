@@ -154,7 +154,7 @@ class Preview:
         return uploads.Source(self.upload.filename, self.upload.sha256, self.found.format, sections)
 
 
-@uploads.as_invalid()
+@uploads.convert_errors()
 def preview(upload: Upload, answers: Answers | None, draft: Revision | None) -> Preview:
     """Preview the import with the answers so far, or with None when it is first opened. Raises Invalid for unreadable
     files.
@@ -201,7 +201,7 @@ def suggested(name: str) -> str:
 def _read(upload: Upload, said: Answers, known: Mapping[str, Mapping[str, str]] | None = None) -> ImportResult:
     contacts = [(known or {}).get(each, {}).get("contact", "") for each in (said.own, said.other)]
     domain = next((found for each in contacts if (found := importers.guess_domain(_mail(each), []))), "")
-    only = (*said.only, *uploads.selected(said.paths))
+    only = (*said.only, *uploads.split_selection(said.paths))
     asked = ImportOptions(only=only, main=said.main, sides=said.sides if said.own else Sides(), domain=domain)
     return uploads.read(bytes(upload.content), upload.filename, said.format or upload.format, asked)
 

@@ -60,13 +60,13 @@ def received(request: PageRequest) -> Brought:
     filename, content = "", b""
     try:
         filename, content = uploaded(request) or ("", text.encode("utf-8", "surrogatepass"))
-        return Brought(uploads.keep(content, filename=filename, format=chosen, by=signed_in(request)))
+        return Brought(uploads.validate_and_store(content, filename=filename, format=chosen, by=signed_in(request)))
     except Invalid as invalid:
         readable = _readable(content) if filename else text
         shown = readable if len(readable) <= MAX_LENGTH_TO_MEND else ""
         first = invalid.problems[0]
         excerpt = _excerpt(first.message, FileLines(content).of(first.path))
-        name = uploads.plain_name(filename)
+        name = uploads.clean_filename(filename)
         return Brought(None, shown.replace("\x00", ""), name, chosen, tuple(invalid.problems), excerpt)
 
 
@@ -124,7 +124,9 @@ def _created(request: PageRequest, shown: Preview) -> HttpResponse:
     except Invalid as invalid:
         wrong = {each.path.split(".")[0]: each for each in invalid.problems}
         return _page(request, shown.upload, shown, said, wrong=wrong)
-    errors = [each for each in check(shown.record, entries.names_in(shown.record)) if each.severity == Severity.ERROR]
+    errors = [
+        each for each in check(shown.record, entries.load_catalog(shown.record)) if each.severity == Severity.ERROR
+    ]
     messages.success(request, f"Draft 0.1 of {made.name} was created from {shown.upload.filename}. {_next(errors)}")
     return redirect(progress.field_url(made, errors[0].path) if errors else reverse("submit", args=[made.slug]))
 
@@ -247,8 +249,8 @@ def _page(
 
 def _shown(shown: Preview, draft: Revision | None) -> dict[str, Any]:
     left = import_preview.reasons(shown.found.left_out, FileLines(bytes(shown.upload.content)))
-    known = entries.names_in(shown.imported)
-    found = revisions.found_in(draft, shown.record) if draft else check(shown.record, known)
+    known = entries.load_catalog(shown.imported)
+    found = revisions.check_record(draft, shown.record) if draft else check(shown.record, known)
     return {
         "label": importers.get_label(shown.found.format),
         "understood": import_preview.understood(shown.found, shown.imported),

@@ -12,8 +12,8 @@ from console.listings import INTEGRATIONS, ListQuery
 from console.people import signed_in
 from console.requests import PageRequest
 from registry import permissions
-from registry.models import ME, NOBODY, Integration, Revision, choices, keyset
-from registry.models.people import display_name
+from registry.models import ME, NOBODY, Integration, Revision, choices, paginate
+from registry.models.people import select_display_name
 from registry.record import labels
 from registry.record.overview import Criticality, IntegrationType
 
@@ -32,9 +32,11 @@ def integrations(request: PageRequest) -> HttpResponse:
 
     def found(asked: ListQuery) -> dict[str, Any]:
         rows = Integration.objects.listing(**asked.for_reader(by))
-        shown: Any = rows.with_tags().with_override().with_party_systems().annotate(owner_name=display_name("owner"))
+        shown: Any = (
+            rows.with_tags().with_override().with_party_systems().annotate(owner_name=select_display_name("owner"))
+        )
         return {
-            "page": keyset(shown.values_list(*SHOWN, named=True), order=asked.field, cursor=asked.cursor),
+            "page": paginate(shown.values_list(*SHOWN, named=True), order=asked.field, cursor=asked.cursor),
             "count": rows.order_by()[: COUNTED_UP_TO + 1].count(),
             "counted_up_to": COUNTED_UP_TO,
             "may_edit": may_edit,

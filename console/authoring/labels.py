@@ -16,10 +16,10 @@ from console.people import signed_in
 from console.requests import PageRequest
 from registry import permissions, scoping
 from registry.errors import Invalid
-from registry.models import Integration, Person, Tag, Tagging, counted, keyset
+from registry.models import Integration, Person, Tag, Tagging, count_capped, paginate
 from registry.record.findings import Problem
 from registry.services.authoring import labels
-from registry.services.authoring.labels import MAX_AT_ONCE, Outcome
+from registry.services.authoring.labels import MAX_AT_ONCE, BulkOutcome
 
 MAX_NAMED = 10
 MAX_OFFERED = 500
@@ -32,10 +32,10 @@ class Act:
     name: str
     verb: str
     told: str
-    do: Callable[[list[int], QueryDict, Person], Outcome]
+    do: Callable[[list[int], QueryDict, Person], BulkOutcome]
 
 
-def _owner(keys: list[int], given: QueryDict, by: Person) -> Outcome:
+def _owner(keys: list[int], given: QueryDict, by: Person) -> BulkOutcome:
     username = given.get("owner", "").strip()
     owner = scoping.people().filter(username=username.replace("\x00", "")).first() if username else None
     if username and owner is None:
@@ -76,8 +76,8 @@ def label(request: PageRequest) -> HttpResponse:
 def tags(request: PageRequest) -> HttpResponse:
     """List all tags, each with its number of integrations."""
     uses = Tagging.objects.filter(tag=OuterRef("pk")).order_by("integration").values("integration")
-    found = Tag.objects.in_use().annotate(count=counted(uses, up_to=COUNTED_UP_TO))
-    page = keyset(found, order="slug", cursor=plain(request.GET.get("cursor", ""), max_length=MAX_CURSOR_LENGTH))
+    found = Tag.objects.in_use().annotate(count=count_capped(uses, up_to=COUNTED_UP_TO))
+    page = paginate(found, order="slug", cursor=plain(request.GET.get("cursor", ""), max_length=MAX_CURSOR_LENGTH))
     return render(request, "console/lists/tags.html", {"page": page, "counted_up_to": COUNTED_UP_TO})
 
 
@@ -138,7 +138,7 @@ def _typed(given: QueryDict) -> list[str]:
     return given.get("tags", "").replace(",", " ").split()
 
 
-def _say(request: PageRequest, act: Act, outcome: Outcome) -> None:
+def _say(request: PageRequest, act: Act, outcome: BulkOutcome) -> None:
     """Report the result, with the names of integrations that could not be changed."""
     many = "integration" if outcome.changed == 1 else "integrations"
     said = f"{outcome.changed:,} {many} {act.told}."

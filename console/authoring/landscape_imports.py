@@ -27,7 +27,7 @@ def choose(request: PageRequest) -> HttpResponse:
     text = request.POST.get("text", "")
     try:
         filename, content = uploaded(request) or (uploads.PASTED, text.encode(errors="replace"))
-        landscape_imports.plan(content, filename, by=by)
+        landscape_imports.build_plan(content, filename, by=by)
     except Invalid as refused:
         return render(request, CHOOSE, {"refused": refused, "text": text}, status=422)
     return redirect(
@@ -43,7 +43,7 @@ def preview(request: PageRequest, upload: uuid.UUID) -> HttpResponse:
     if kept is None:
         return render(request, "console/authoring/import/gone.html", {"again": reverse("landscape-import")}, status=404)
     try:
-        plan = landscape_imports.plan(bytes(kept.content), kept.filename, by=by)
+        plan = landscape_imports.build_plan(bytes(kept.content), kept.filename, by=by)
         if request.method == "POST":
             landscape_imports.apply(plan, by=by)
             messages.success(request, f"{kept.filename} was imported. New entries: {plan.count:,}.")

@@ -64,7 +64,7 @@ def _requested(request: PageRequest, integration: Integration) -> HttpResponse:
         messages.success(request, f"{integration.name} is retired.")
         return redirect("integration", integration.slug)
     if act == "keep":
-        lifecycle.keep(integration, by=by)
+        lifecycle.decline_retirement(integration, by=by)
         messages.success(request, f"{integration.name} is not retired.")
         return redirect("integration", integration.slug)
     return _page(request, integration, "retire")
@@ -75,7 +75,7 @@ def _page(request: PageRequest, integration: Integration, act: str, problem: Inv
     context: dict[str, Any] = {
         "integration": integration,
         "act": act,
-        "uses": lifecycle.uses(integration),
+        "uses": lifecycle.list_uses(integration),
         "is_requested": act == "retire" and integration.retirement_requested_at is not None,
         "may_agree": permissions.may_agree_to_retire(by, integration),
         "is_own": by.pk == integration.retirement_requested_by_id,

@@ -124,7 +124,7 @@ def _counted(count: int, what: str) -> str:
 
 def writers(work: saving.Work) -> str:
     """Name the users who saved in the meantime, as the subject of a sentence."""
-    names = revisions.others_since(work.draft, work.base.etag, than=work.by, section=work.section)
+    names = revisions.list_other_editors(work.draft, work.base.etag, exclude=work.by, section=work.section)
     return " and ".join(filter(None, [", ".join(names[:-1]), *names[-1:]])) or "You, in another window,"
 
 

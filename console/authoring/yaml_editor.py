@@ -38,7 +38,7 @@ class Source:
 
     def findings(self, record: DesignRecord) -> list[Finding]:
         """Return the findings for the draft with this record."""
-        return revisions.found_in(self.draft, record)
+        return revisions.check_record(self.draft, record)
 
     @property
     def is_for_script(self) -> bool:

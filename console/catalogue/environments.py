@@ -11,7 +11,7 @@ from console.listings import MAX_CURSOR_LENGTH, plain
 from console.people import signed_in
 from console.requests import PageRequest
 from registry import permissions
-from registry.models import Environment, Integration, Page, Release, counted, keyset
+from registry.models import Environment, Integration, Page, Release, count_capped, paginate
 
 COUNTED_UP_TO = 1_000
 MAX_SIDE_BY_SIDE = 6
@@ -21,7 +21,7 @@ def environments(request: PageRequest) -> HttpResponse:
     served = Release.objects.filter(environment=OuterRef("pk")).order_by().values("integration").distinct()
     places = list(
         Environment.objects.select_related("counter", "promoted_from").annotate(
-            served=counted(served, up_to=COUNTED_UP_TO)
+            served=count_capped(served, up_to=COUNTED_UP_TO)
         )
     )
     cursor = plain(request.GET.get("cursor", ""), max_length=MAX_CURSOR_LENGTH)
@@ -50,7 +50,7 @@ def environment(request: PageRequest, slug: str) -> HttpResponse:
 def _everywhere(places: Sequence[Environment], cursor: str) -> dict[str, Any]:
     """List the integrations in force by name, each with its release in every environment."""
     approved = Integration.objects.listing().filter(in_force__isnull=False)
-    page: Page[Integration] = keyset(approved, order="name", cursor=cursor)
+    page: Page[Integration] = paginate(approved, order="name", cursor=cursor)
     newest = Release.objects.filter(environment__in=places, integration__in=page.rows).in_force()
     releases = newest.select_related("revision").defer("body", "revision__document")
     served = {(each.integration_id, each.environment_id): each for each in releases}
@@ -65,13 +65,13 @@ def _history(environment: Environment, cursor: str) -> dict[str, Any]:
         .select_related("integration", "revision", "released_by")
         .defer("body", "revision__document", "integration__search_text")
     )
-    return {"page": keyset(shown, order="-id", cursor=cursor)}
+    return {"page": paginate(shown, order="-id", cursor=cursor)}
 
 
 def _served(environment: Environment, cursor: str) -> dict[str, Any]:
     """List integrations by name, each with its release in this environment."""
     released = Exists(Release.objects.filter(integration=OuterRef("pk"), environment=environment))
-    page: Page[Integration] = keyset(Integration.objects.listing().filter(released), order="name", cursor=cursor)
+    page: Page[Integration] = paginate(Integration.objects.listing().filter(released), order="name", cursor=cursor)
     newest = Release.objects.filter(environment=environment, integration__in=page.rows).in_force()
     releases = newest.with_actor().select_related("revision", "released_by").defer("body", "revision__document")
     served = {each.integration_id: each for each in releases}

@@ -11,7 +11,7 @@ from console.catalogue import landscape_map as maps
 from console.requests import PageRequest
 from registry.exporters.landscape import LayoutError, LayoutTimeout, write_landscape_mermaid
 from registry.models import Environment, Integration, System, Team
-from registry.models.landscape import Wanted
+from registry.models.landscape import MapFilters
 from registry.record import labels
 from registry.record.overview import Criticality, IntegrationType
 
@@ -30,7 +30,7 @@ def landscape(request: PageRequest) -> HttpResponse:
         **(_draw(shown) if places else {}),
         "systems": System.objects.values_list("slug", "name")[:MAX_CHOICES],
         "menus": _menus(wanted),
-        "is_filtered": wanted != Wanted() or bool(system),
+        "is_filtered": wanted != MapFilters() or bool(system),
         "query": request.GET.urlencode(),
     }
     return render(request, "console/catalogue/landscape.html", context)
@@ -53,15 +53,17 @@ def mermaid(request: PageRequest) -> HttpResponse:
     return HttpResponse(text, content_type="text/vnd.mermaid; charset=utf-8", headers=headers)
 
 
-def _wanted(request: PageRequest) -> Wanted:
-    return Wanted(**{name: _asked(request, name) for name in ("team", "criticality", "type", "state", "environment")})
+def _wanted(request: PageRequest) -> MapFilters:
+    return MapFilters(
+        **{name: _asked(request, name) for name in ("team", "criticality", "type", "state", "environment")}
+    )
 
 
 def _asked(request: PageRequest, name: str) -> str:
     return request.GET.get(name, "").replace("\x00", "").strip()[:MAX_LENGTH]
 
 
-def _menus(wanted: Wanted) -> list[tuple[str, str, list[tuple[str, str]], str]]:
+def _menus(wanted: MapFilters) -> list[tuple[str, str, list[tuple[str, str]], str]]:
     """Return each filter with its choices, including the current value even if it is unknown."""
     menus: tuple[tuple[str, str, list[tuple[str, str]]], ...] = (
         ("team", "Team", _named(Team.objects.all())),

@@ -29,7 +29,7 @@ from registry.exporters.landscape import (
     select_nearest,
 )
 from registry.models import landscape as rows
-from registry.models.landscape import Wanted
+from registry.models.landscape import MapFilters
 
 log = logging.getLogger(__name__)
 MAX_AGREEMENTS, MAX_OF_A_TEAM = 150, 600
@@ -61,12 +61,12 @@ class Shown:
         return [each for each in self.needing if each.steps > 1]
 
 
-def shown(wanted: Wanted, system: str) -> Shown:
+def shown(wanted: MapFilters, system: str) -> Shown:
     """Return the map around a system, or else of all systems if it stays readable, or else of teams."""
     if system:
         return _around(system, wanted)
-    found = rows.agreements(wanted, MAX_OF_A_TEAM if wanted.team else MAX_AGREEMENTS)
-    graph = build_graph(found, rows.catalogued(_systems(found))) if found else Graph({}, ())
+    found = rows.list_agreements(wanted, MAX_OF_A_TEAM if wanted.team else MAX_AGREEMENTS)
+    graph = build_graph(found, rows.list_catalog_systems(_systems(found))) if found else Graph({}, ())
     if found and _can_be_read(graph):
         return Shown(graph)
     if found and wanted.team and _can_be_read(graph := focus_on_team(graph, wanted.team)):
@@ -79,9 +79,9 @@ def _can_be_read(graph: Graph) -> bool:
     return len(graph.places) <= MAX_PLACES and len(graph.links) <= MAX_LINKS
 
 
-def _around(system: str, wanted: Wanted) -> Shown:
-    found, is_whole = rows.agreements_near(system, wanted)
-    graph = build_graph(found, rows.catalogued(_systems(found)))
+def _around(system: str, wanted: MapFilters) -> Shown:
+    found, is_whole = rows.list_agreements_near(system, wanted)
+    graph = build_graph(found, rows.list_catalog_systems(_systems(found)))
     if system not in graph.places:
         return Shown()
     affected = find_blast_radius(graph, system)
@@ -105,12 +105,12 @@ def _systems(found: Iterable[Any]) -> set[str]:
     return set(named) - {""}
 
 
-def _uses(wanted: Wanted) -> tuple[list[tuple[str, str, int]], dict[str, str]]:
+def _uses(wanted: MapFilters) -> tuple[list[tuple[str, str, int]], dict[str, str]]:
     """Count uses between teams. The result is cached for a minute, because the query reads many rows."""
     key = scoping.cache_key(f"landscape:uses:{_digest(repr(wanted))}")
     found = cache.get(key)
     if found is None:
-        found = rows.uses_between_teams(wanted)
+        found = rows.count_uses_between_teams(wanted)
         cache.set(key, found, A_MINUTE)
     counted, names = found
     return counted, names

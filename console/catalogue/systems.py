@@ -21,9 +21,9 @@ from registry.models import (
     Page,
     System,
     Token,
-    counted,
-    keyset,
-    keyset_values,
+    count_capped,
+    paginate,
+    paginate_values,
 )
 
 COUNTED_UP_TO = 1_000
@@ -37,15 +37,15 @@ def systems(request: PageRequest) -> HttpResponse:
     may_add = may_manage or permissions.may_add_system(by)
 
     def found(asked: ListQuery) -> dict[str, Any]:
-        page = keyset(_matching(asked), order=asked.field, cursor=asked.cursor)
+        page = paginate(_matching(asked), order=asked.field, cursor=asked.cursor)
         return {"page": page, "counted_up_to": COUNTED_UP_TO, "tokens": _tokens(page), "may_manage": may_manage}
 
     def whole() -> dict[str, Any]:
-        unknown = IndexedParty.objects.living().filter(system__isnull=True).exclude(system_slug="")
+        unknown = IndexedParty.objects.not_retired().filter(system__isnull=True).exclude(system_slug="")
         return {
             "new": {"url": "system-new", "label": "New system"} if may_add else None,
             "may_import": may_add and not by.is_restricted,
-            "unknown": keyset_values(unknown, field="system_slug", size=MAX_UNKNOWN),
+            "unknown": paginate_values(unknown, field="system_slug", size=MAX_UNKNOWN),
         }
 
     menus = (("team", "Team", lambda: list_pages.named("teams")),)
@@ -86,8 +86,8 @@ def system(request: PageRequest, slug: str) -> HttpResponse:
 
 def _matching(asked: ListQuery) -> QuerySet[System]:
     found = System.objects.select_related("team").annotate(
-        provides=counted(_named_as("provider"), up_to=COUNTED_UP_TO),
-        consumes=counted(_named_as("consumer"), up_to=COUNTED_UP_TO),
+        provides=count_capped(_named_as("provider"), up_to=COUNTED_UP_TO),
+        consumes=count_capped(_named_as("consumer"), up_to=COUNTED_UP_TO),
     )
     if words := asked.filters["q"]:
         found = found.filter(Q(name__icontains=words) | Q(slug__icontains=words))
@@ -132,7 +132,7 @@ def _read_by(slug: str) -> Any:
 
 def _neighbours(slug: str) -> list[dict[str, Any]]:
     """Return the systems it has integrations with, and in how many it is their consumer or their provider."""
-    own = IndexedParty.objects.filter(system_slug=slug).living().values("revision")
+    own = IndexedParty.objects.filter(system_slug=slug).not_retired().values("revision")
     rows = IndexedParty.objects.filter(revision__in=own).exclude(system_slug__in=("", slug))
     shared = rows.values("system_slug", "role").annotate(count=Count("revision__integration", distinct=True))
     found: dict[str, dict[str, Any]] = {}

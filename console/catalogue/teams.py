@@ -11,7 +11,7 @@ from console.listings import TEAMS, ListQuery
 from console.people import signed_in
 from console.requests import PageRequest
 from registry import permissions
-from registry.models import IndexedParty, Integration, Page, Review, System, Team, counted, keyset
+from registry.models import IndexedParty, Integration, Page, Review, System, Team, count_capped, paginate
 
 COUNTED_UP_TO = 1_000
 MAX_USES = 100
@@ -21,7 +21,7 @@ def teams(request: PageRequest) -> HttpResponse:
     may_manage = permissions.may_manage_catalog(signed_in(request))
 
     def found(asked: ListQuery) -> dict[str, Any]:
-        page = keyset(_matching(asked), order=asked.field, cursor=asked.cursor)
+        page = paginate(_matching(asked), order=asked.field, cursor=asked.cursor)
         return {"page": page, "counted_up_to": COUNTED_UP_TO, "systems_of": _systems(page), "may_manage": may_manage}
 
     def whole() -> dict[str, Any]:
@@ -50,7 +50,7 @@ def team(request: PageRequest, slug: str) -> HttpResponse:
 
 def _matching(asked: ListQuery) -> QuerySet[Team]:
     named_in = IndexedParty.objects.current().filter(team_slug=OuterRef("slug")).order_by()
-    count = counted(named_in.values("revision").distinct(), up_to=COUNTED_UP_TO)
+    count = count_capped(named_in.values("revision").distinct(), up_to=COUNTED_UP_TO)
     found = Team.objects.prefetch_related("memberships__person").annotate(integrations=count)
     if words := asked.filters["q"]:
         found = found.filter(Q(name__icontains=words) | Q(slug__icontains=words))

@@ -10,14 +10,14 @@ from console.listings import EVENTS, TOPICS, ListQuery
 from console.requests import PageRequest
 from registry.models import IndexedTopic, System
 from registry.models import topics as read
-from registry.models.topics import COMPARED, Declaration
+from registry.models.topics import COMPARED_FIELDS, Declaration
 from registry.record import labels
 from registry.record.topics import TopicKind
 
 
 def topics(request: PageRequest) -> HttpResponse:
     def found(asked: ListQuery) -> dict[str, Any]:
-        return {"page": read.topics_page(asked.filters, cursor=asked.cursor, falling=asked.is_falling)}
+        return {"page": read.paginate_topics(asked.filters, cursor=asked.cursor, reverse=asked.is_falling)}
 
     kinds = [(each, labels.format_choice(each)) for each in get_args(TopicKind)]
     menus = (
@@ -30,8 +30,8 @@ def topics(request: PageRequest) -> HttpResponse:
 
 def topic(request: PageRequest, name: str) -> HttpResponse:
     """Show who writes and reads a topic, and how each record describes it, with the differences marked."""
-    declared = read.declarations(name)
-    feeds = IndexedTopic.objects.living().filter(dead_letter=name).exclude(name__in=("", name))
+    declared = read.list_declarations(name)
+    feeds = IndexedTopic.objects.not_retired().filter(dead_letter=name).exclude(name__in=("", name))
     feeding = list(feeds.order_by("name").values_list("name", flat=True).distinct()[: read.MAX_DECLARATIONS])
     if not declared and not feeding:
         raise Http404(f"No design record names {name!r}.")
@@ -40,7 +40,7 @@ def topic(request: PageRequest, name: str) -> HttpResponse:
         "name": name,
         "declared": declared,
         "newest": declared[0].row if declared else None,
-        "differing": [labels.format_field(each).lower() for each in COMPARED if each in differing],
+        "differing": [labels.format_field(each).lower() for each in COMPARED_FIELDS if each in differing],
         "writers": list(dict.fromkeys(each.row.producer for each in declared if each.row.producer)),
         "readers": _readers(declared),
         "feeding": feeding,
@@ -53,7 +53,7 @@ def topic(request: PageRequest, name: str) -> HttpResponse:
 
 def events(request: PageRequest) -> HttpResponse:
     def found(asked: ListQuery) -> dict[str, Any]:
-        return {"page": read.events_page(asked.filters, cursor=asked.cursor, falling=asked.is_falling)}
+        return {"page": read.paginate_events(asked.filters, cursor=asked.cursor, reverse=asked.is_falling)}
 
     def systems() -> Any:
         return list_pages.named("systems")
@@ -65,7 +65,7 @@ def events(request: PageRequest) -> HttpResponse:
 
 def event(request: PageRequest, type: str) -> HttpResponse:  # noqa: A002 - the field's own name
     """Show who publishes and reads an event, and its schema in each record."""
-    declared = read.event_declarations(type)
+    declared = read.list_event_declarations(type)
     if not declared:
         raise Http404(f"No design record names {type!r}.")
     hashes = list(dict.fromkeys(each.schema_hash for each in declared if each.schema_hash))

@@ -14,10 +14,10 @@ from registry import permissions
 from registry.dead_letters import actions, trends
 from registry.dead_letters.advice import advise
 from registry.dead_letters.redrives.route import route_of
-from registry.models import DeadLetter, DeadLetterGroup, DeadLetterSource, counted
-from registry.models.letters import UNDECIDED, undecided
+from registry.models import DeadLetter, DeadLetterGroup, DeadLetterSource, count_capped
+from registry.models.letters import UNDECIDED, select_undecided
 from registry.services.monitoring import timeline
-from registry.services.monitoring.timeline import Moment
+from registry.services.monitoring.timeline import TimelineEntry
 
 BEFORE = timedelta(days=1)
 MAX_CHANGES = 5
@@ -26,7 +26,9 @@ MAX_CHANGES = 5
 def cause(request: PageRequest, source: int, group: int) -> HttpResponse:
     by, held = signed_in(request), get_object_or_404(placed(), pk=source)
     groups: Any = DeadLetterGroup.objects.filter(source=held)
-    found = get_object_or_404(groups.annotate(opened=counted(undecided("group"), up_to=COUNTED_UP_TO)), pk=group)
+    found = get_object_or_404(
+        groups.annotate(opened=count_capped(select_undecided("group"), up_to=COUNTED_UP_TO)), pk=group
+    )
     trend = trends.of_groups([found.pk])[found.pk]
     route = route_of(held)
     letters: Any = DeadLetter.objects.filter(pk__in=_newest_of_each_state(found)).select_related("source")
@@ -59,7 +61,9 @@ def _newest_of_each_state(group: DeadLetterGroup) -> Any:
     return first.union(*others, all=True)
 
 
-def _changes_before(held: DeadLetterSource, group: DeadLetterGroup) -> list[Moment]:
+def _changes_before(held: DeadLetterSource, group: DeadLetterGroup) -> list[TimelineEntry]:
     """Return what happened in this environment in the day before the first failure, newest first."""
     place, until = held.broker.environment, group.first_at
-    return timeline.latest(held.integration_id, environment=place, since=until - BEFORE, until=until, limit=MAX_CHANGES)
+    return timeline.list_latest(
+        held.integration_id, environment=place, since=until - BEFORE, until=until, limit=MAX_CHANGES
+    )

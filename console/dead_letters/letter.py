@@ -29,7 +29,7 @@ from registry.dead_letters.masking import MAX_SHOWN_LENGTH, ShownHeader
 from registry.dead_letters.redrives.route import Clause, route_of
 from registry.errors import DomainError
 from registry.models import DeadLetter, Person
-from registry.services.text import browsed
+from registry.services.text import normalize_like_browser
 
 EDIT = "console/dead_letters/edit.html"
 MAX_COMPARED = 3
@@ -75,7 +75,7 @@ def letter(request: PageRequest, letter: int) -> HttpResponse:
     held = get_object_or_404(
         DeadLetter.objects.select_related("source__integration__in_force", "source__broker__environment", "assignee"),
         pk=letter,
-        source__in=permissions.readable_sources(by),
+        source__in=permissions.select_readable_sources(by),
     )
     revealed, refused = "", None
     posted, why = request.POST, request.POST.get("why", "")
@@ -146,7 +146,9 @@ def raw(request: PageRequest, letter: int) -> HttpResponse:
     """Download the original body, if none of it is hidden."""
     by = signed_in(request)
     held = get_object_or_404(
-        DeadLetter.objects.select_related("source__integration"), pk=letter, source__in=permissions.readable_sources(by)
+        DeadLetter.objects.select_related("source__integration"),
+        pk=letter,
+        source__in=permissions.select_readable_sources(by),
     )
     return _file(held, actions.raw(held, by=by))
 
@@ -242,14 +244,14 @@ def _edits(held: DeadLetter, hidden: HiddenValues, by: Person) -> list[Edited]:
 def _form(held: DeadLetter, start: Start, *, seen: int, posted: QueryDict | None = None) -> dict[str, Any]:
     """Return the form's context: the starting values of an edit, or the typed values."""
     fields = [FormRow(each.name, each.value, each.fixed_because, each.is_locked) for each in start.headers]
-    body = browsed(start.shown.body)
+    body = normalize_like_browser(start.shown.body)
     if posted is not None:
         known, left_out = dict(enumerate(fields)), posted.getlist("leave")
         fields = [
             replace(known.get(place, BLANK), name=name, value=value, is_left_out=str(place) in left_out)
             for place, (name, value) in enumerate(_rows(posted))
         ]
-        body = browsed(posted.get("body", body))
+        body = normalize_like_browser(posted.get("body", body))
     blank = [BLANK] * max(0, BLANK_ROWS - sum(each.is_new for each in fields))
     return {
         "letter": held,

@@ -28,8 +28,8 @@ from registry import permissions
 from registry.dead_letters import actions, edits, guarantees, reading_modes, trends
 from registry.dead_letters.redrives.route import Clause, Route, route_of
 from registry.errors import DomainError, Invalid, NotAllowed
-from registry.models import DeadLetter, DeadLetterGroup, DeadLetterSource, Page, Person, counted, keyset
-from registry.models.letters import UNDECIDED, undecided
+from registry.models import DeadLetter, DeadLetterGroup, DeadLetterSource, Page, Person, count_capped, paginate
+from registry.models.letters import UNDECIDED, select_undecided
 from registry.record.findings import Problem
 
 MAX_SOURCES = 200
@@ -57,7 +57,7 @@ ACTS: Mapping[str, tuple[str, Act]] = {
 def dead_letters(request: PageRequest) -> HttpResponse:
     """List all sources, those with the oldest messages first."""
     signed_in(request)
-    found = placed().annotate(opened=counted(undecided("source"), up_to=COUNTED_UP_TO))
+    found = placed().annotate(opened=count_capped(select_undecided("source"), up_to=COUNTED_UP_TO))
     # If the broker does not report the age of its oldest message, the age recorded in the registry is used.
     rows = list(found.order_by(Coalesce("oldest_at", "open_since").asc(nulls_last=True), "pk")[: MAX_SOURCES + 1])
     context = {
@@ -75,8 +75,10 @@ def source(request: PageRequest, source: int) -> HttpResponse:
     cursor = plain(request.GET.get("cursor", ""), max_length=MAX_CURSOR_LENGTH)
     newest = DeadLetter.objects.filter(group=OuterRef("pk"), state=State.OPEN).order_by("-died_at", "-pk").values("pk")
     seen: Any = DeadLetterGroup.objects.filter(source=held)
-    groups = seen.annotate(opened=counted(undecided("group"), up_to=COUNTED_UP_TO), newest=Subquery(newest[:1]))
-    page = keyset(groups, order="-last_at", cursor=cursor, size=GROUPS_SHOWN)
+    groups = seen.annotate(
+        opened=count_capped(select_undecided("group"), up_to=COUNTED_UP_TO), newest=Subquery(newest[:1])
+    )
+    page = paginate(groups, order="-last_at", cursor=cursor, size=GROUPS_SHOWN)
     route, levels = route_of(held), trends.of_source(held)
     states, ages = _counted(held)
     most = max(count for _, count in ages)
@@ -95,7 +97,7 @@ def source(request: PageRequest, source: int) -> HttpResponse:
         "counted_up_to": COUNTED_UP_TO,
         "redrives": held.redrives.select_related("requested_by").order_by("-requested_at", "-pk")[:5],
         "may_read": permissions.may_read_messages(by, held.pk),
-        "may_keep": permissions.may_keep_sources(by, held.integration),
+        "may_keep": permissions.may_manage_sources(by, held.integration),
         "may_redrive": permissions.may_redrive(by),
     }
     return render(request, "console/dead_letters/source.html", context)
@@ -147,12 +149,12 @@ def export(request: PageRequest, source: int, format: str) -> HttpResponseBase: 
 
 
 def placed() -> Any:
-    return DeadLetterSource.objects.placed().defer("sealed_key")
+    return DeadLetterSource.objects.with_related().defer("sealed_key")
 
 
 def readable(source: int, by: Person) -> DeadLetterSource:
     """Return the source if the user may read its messages, or raise Http404."""
-    found: DeadLetterSource = get_object_or_404(placed() & permissions.readable_sources(by), pk=source)
+    found: DeadLetterSource = get_object_or_404(placed() & permissions.select_readable_sources(by), pk=source)
     return found
 
 
@@ -176,7 +178,7 @@ def _counted(held: DeadLetterSource) -> tuple[list[tuple[DeadLetter.State, int]]
         aged = of_source.filter(state__in=UNDECIDED)
         aged = aged.filter(died_at__gt=now - since) if since else aged
         asked[name] = aged.filter(died_at__lte=now - until) if until else aged
-    bounded = [counted(rows.values("pk"), up_to=COUNTED_UP_TO) for rows in asked.values()]
+    bounded = [count_capped(rows.values("pk"), up_to=COUNTED_UP_TO) for rows in asked.values()]
     counts = {f"count_{place}": count for place, count in enumerate(bounded)}
     row = DeadLetterSource.objects.filter(pk=held.pk).annotate(**counts).values_list(*counts).get()
     found = dict(zip(asked, row, strict=True))

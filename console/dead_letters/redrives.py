@@ -35,7 +35,7 @@ from registry.models import (
     Person,
     RedriveItem,
     RedriveJob,
-    keyset,
+    paginate,
 )
 from registry.record.findings import Problem
 
@@ -119,7 +119,7 @@ def all_redrives(request: PageRequest) -> HttpResponse:
     context = {
         "to_second": mine,
         "moving": moving.order_by("-requested_at", "-pk")[:MAX_UNDER_WAY],
-        "page": keyset(listed.ended(), order="-requested_at", cursor=cursor),
+        "page": paginate(listed.ended(), order="-requested_at", cursor=cursor),
     }
     return render(request, "console/dead_letters/redrives/list.html", context)
 
@@ -128,7 +128,7 @@ _WITH = ("source__integration", "source__broker__environment", "requested_by", "
 
 
 def _source(key: int) -> DeadLetterSource:
-    return get_object_or_404(DeadLetterSource.objects.placed(), pk=key)
+    return get_object_or_404(DeadLetterSource.objects.with_related(), pk=key)
 
 
 def _chosen(source: DeadLetterSource, selector: Selector) -> list[tuple[str, str]]:
@@ -201,7 +201,7 @@ def _standing(request: PageRequest, held: RedriveJob, by: Person) -> dict[str, A
     until = jobs.may_return_until(held) if is_over else None
     awaits = held.state == RedriveJob.State.AWAITING_APPROVAL
     may_redrive = permissions.may_redrive(by)
-    may_second = not is_over and permissions.may_second(by, held)
+    may_second = not is_over and permissions.may_approve_redrive(by, held)
     may = {
         "may_start": may_redrive and held.state == RedriveJob.State.DRAFT and by.pk == held.requested_by_id,
         "may_approve": awaits and may_second,
@@ -228,7 +228,7 @@ def _standing(request: PageRequest, held: RedriveJob, by: Person) -> dict[str, A
         "show": show,
         "shown": labels.get(show, ""),
         "has_edited": awaits and edited.exists(),
-        "page": keyset(
+        "page": paginate(
             items,
             order="position",
             cursor=plain(request.GET.get("cursor", ""), max_length=MAX_CURSOR_LENGTH),

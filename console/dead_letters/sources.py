@@ -22,8 +22,8 @@ from registry.dead_letters import sources as keeping
 from registry.dead_letters.designs import Proposal
 from registry.dead_letters.redrives.route import route_of
 from registry.errors import DomainError, Invalid
-from registry.models import Broker, DeadLetterSource, Environment, Integration, Person, counted
-from registry.models.letters import undecided
+from registry.models import Broker, DeadLetterSource, Environment, Integration, Person, count_capped
+from registry.models.letters import select_undecided
 
 COUNTED_UP_TO = 10_000
 AGREED = "I confirm this for this source"
@@ -46,10 +46,10 @@ def sources(request: PageRequest, slug: str) -> HttpResponse:
     by, integration = signed_in(request), subject.find(slug)
     found = DeadLetterSource.objects.filter(integration=integration).select_related("broker__environment")
     context = subject.head(integration, by=by, tab="dead-letters") | {
-        "sources": found.annotate(opened=counted(undecided("source"), up_to=COUNTED_UP_TO)),
+        "sources": found.annotate(opened=count_capped(select_undecided("source"), up_to=COUNTED_UP_TO)),
         "counted_up_to": COUNTED_UP_TO,
         "proposed": _proposed(integration),
-        "may_keep": permissions.may_keep_sources(by, integration),
+        "may_keep": permissions.may_manage_sources(by, integration),
     }
     return render(request, "console/dead_letters/sources/of_integration.html", context)
 

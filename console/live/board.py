@@ -7,7 +7,7 @@ from django.shortcuts import render
 
 from console.listings import MAX_CURSOR_LENGTH, plain
 from console.requests import PageRequest
-from registry.models import Environment, Integration, Override, Page, Release, ScheduledRelease, keyset
+from registry.models import Environment, Integration, Override, Page, Release, ScheduledRelease, paginate
 from registry.services.live import board
 
 MAX_ROWS = 25
@@ -31,9 +31,9 @@ def everything(request: PageRequest) -> HttpResponse:
     words = plain(request.GET.get("q", ""))
     found = Integration.objects.listing(search=words).filter(in_force__isnull=False)
     if show == "look":
-        found = found.filter(board.wanting_a_look())
+        found = found.filter(board.filter_needing_attention())
     cursor = plain(request.GET.get("cursor", ""), max_length=MAX_CURSOR_LENGTH)
-    page = keyset(found, order="name", cursor=cursor, size=MAX_ROWS)
+    page = paginate(found, order="name", cursor=cursor, size=MAX_ROWS)
     places = list(Environment.objects.all()[:MAX_SIDE_BY_SIDE])
     context = {"page": page, "places": places, "rows": _rows(page, places), "show": show, "q": words}
     if request.htmx.target == "board":
@@ -52,7 +52,7 @@ def _rows(page: Page[Integration], places: list[Environment]) -> list[tuple[Inte
     newest = Release.objects.filter(environment__in=places, integration__in=page.rows).in_force()
     releases = list(newest.select_related("revision").defer("body", "revision__document"))
     served = {(each.integration_id, each.environment_id): each for each in releases}
-    uptakes = board.of(releases)
+    uptakes = board.count_uptake(releases)
 
     def cell(integration: Integration, place: Environment) -> Cell:
         release = served.get((integration.pk, place.pk))

@@ -13,7 +13,7 @@ from console.requests import PageRequest
 from registry import permissions
 from registry.models import Alert, Integration, Override, Person, Release
 from registry.services.live import board, safeguard
-from registry.services.live.board import Standing
+from registry.services.live.board import EnvironmentStatus
 
 MAX_PAST = 5
 MAX_INSTANCES = 50
@@ -23,7 +23,7 @@ MAX_ALERTS = 10
 def live(request: PageRequest, slug: str) -> HttpResponse:
     """Show the page, or for htmx only the table, which refreshes every few seconds."""
     integration = subject.find(slug)
-    served = board.everywhere(integration)
+    served = board.list_environment_statuses(integration)
     chosen = request.GET.get("environment", "")
     nearest = min(served, key=lambda each: each.environment.distance, default=None)
     shown = next((each for each in served if each.environment.slug == chosen), nearest)
@@ -56,24 +56,28 @@ def live(request: PageRequest, slug: str) -> HttpResponse:
     return render(request, "console/live/live.html", context)
 
 
-def _reported(integration: Integration, shown: Standing) -> dict[str, Any]:
+def _reported(integration: Integration, shown: EnvironmentStatus) -> dict[str, Any]:
     """Return what the instances in one environment report, including the results of their calls."""
     place = shown.environment
-    breakers = board.breakers(integration, place)
-    traffic = {each.contract: each for each in board.traffic(integration, place)}
+    breakers = board.load_breakers(integration, place)
+    traffic = {each.contract: each for each in board.load_traffic(integration, place)}
     return {
-        "lines": board.lines(integration, place, shown.release, limit=MAX_INSTANCES),
+        "lines": board.list_instance_statuses(integration, place, shown.release, limit=MAX_INSTANCES),
         "contracts": [(name, breakers.get(name, []), traffic.get(name)) for name in sorted({*breakers, *traffic})],
     }
 
 
-def _alerts(integration: Integration, shown: Standing | None) -> dict[str, Any]:
+def _alerts(integration: Integration, shown: EnvironmentStatus | None) -> dict[str, Any]:
     """Return the firing alerts, and the release that one in the shown environment followed."""
     firing = Alert.objects.firing().filter(integration=integration).select_related("environment", "integration")
     alerts = list(firing[:MAX_ALERTS])
     here = next((each for each in reversed(alerts) if shown and each.environment_id == shown.environment.pk), None)
-    found = safeguard.suspicion(here) if here else None
-    return {"alerts": alerts, "suspicion": found, "suspicion_minutes": found.minutes(here) if found and here else 0}
+    found = safeguard.find_suspicion(here) if here else None
+    return {
+        "alerts": alerts,
+        "suspicion": found,
+        "suspicion_minutes": found.count_minutes_until(here) if found and here else 0,
+    }
 
 
 def _may_release(integration: Integration, by: Person) -> bool:

@@ -76,7 +76,7 @@ def begin(request: PageRequest, slug: str) -> HttpResponse:
     by, integration = signed_in(request), subject.find(slug)
     permissions.require_overrider(by)
     environment = get_object_or_404(Environment, slug=plain(request.GET.get("environment", "")))
-    before = releases.in_force(integration, environment)
+    before = releases.get_in_force(integration, environment)
     if before is None:
         raise Http404("No settings are served there.")
     contracts = [each for each in inside(before.revision.record, environment.slug).contracts if each.name]
@@ -117,7 +117,7 @@ def begin(request: PageRequest, slug: str) -> HttpResponse:
         "elsewhere": [each for name, each in named.items() if name not in shown],
         "posted": request.POST,
         "minutes": MINUTES,
-        "chosen": number(request.POST.get("minutes", "")) or overrides.MINUTES,
+        "chosen": number(request.POST.get("minutes", "")) or overrides.DEFAULT_MINUTES,
         "forced": FORCED,
     }
     return render(request, "console/live/override_new.html", context, status=status)

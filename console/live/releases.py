@@ -19,7 +19,7 @@ from console.people import signed_in
 from console.requests import PageRequest
 from registry import permissions
 from registry.errors import DomainError, Invalid
-from registry.models import Environment, Integration, Release, Revision, ScheduledRelease, keyset
+from registry.models import Environment, Integration, Release, Revision, ScheduledRelease, paginate
 from registry.record.findings import Problem
 from registry.services.live import release_checks, releases, rollouts, schedules
 
@@ -46,7 +46,7 @@ def history(request: PageRequest, slug: str) -> HttpResponse:
         found = found.filter(environment__slug=chosen)
     shown = found.with_actor().select_related("revision", "released_by", "environment", "override")
     cursor = plain(request.GET.get("cursor", ""), max_length=MAX_CURSOR_LENGTH)
-    page = keyset(shown.defer("body", "revision__document"), order="-id", cursor=cursor, size=MAX_RELEASES)
+    page = paginate(shown.defer("body", "revision__document"), order="-id", cursor=cursor, size=MAX_RELEASES)
     in_force = Release.objects.filter(integration=integration).in_force().values_list("pk", "revision", "environment")
     newest = {place: (key, revision) for key, revision, place in in_force}
     rows = [(each, *newest[each.environment_id]) for each in page.rows]
@@ -89,8 +89,8 @@ def release(request: PageRequest, slug: str) -> HttpResponse:
     """
     integration = subject.find(slug)
     environment = _environment(request.GET.get("environment", ""))
-    before = releases.in_force(integration, environment)
-    source = environment.promoted_from and releases.in_force(integration, environment.promoted_from)
+    before = releases.get_in_force(integration, environment)
+    source = environment.promoted_from and releases.get_in_force(integration, environment.promoted_from)
     by, version = signed_in(request), request.GET.get("version", "")
     permissions.require_releaser(by)
     offered = source.revision if source else integration.in_force
@@ -117,7 +117,7 @@ def release(request: PageRequest, slug: str) -> HttpResponse:
         "plan": [
             (name, *texts, request.POST.get(name, getattr(rollouts.Plan(), name))) for name, *texts in PLAN_FIELDS
         ],
-        "checks": [] if is_served else release_checks.of_release(integration, revision, environment),
+        "checks": [] if is_served else release_checks.check_release(integration, revision, environment),
         **_told(difference(before, then)),
     }
     return render(request, "console/live/release.html", context, status=status)
@@ -128,18 +128,18 @@ def _released(
 ) -> HttpResponse:
     reason, seen = request.POST.get("reason", ""), number(request.POST.get("seen", ""))
     if request.POST.get("when") == "gradually":
-        started = rollouts.start(revision, environment, _plan(request.POST), by=by, reason=reason, seen=seen)
+        started = rollouts.start(revision, environment, _plan(request.POST), by=by, reason=reason, seen_release=seen)
         return redirect("rollout", integration.slug, started.pk)
     if request.POST.get("when") == "later":
         made = schedules.schedule(revision, environment, due_at=_moment(request.POST), by=by, reason=reason)
         words = f"{revision.version} will be served in {environment.name} from {made.due_at:%d %B %Y, %H:%M} UTC."
     else:
         source = environment.promoted_from
-        first = releases.in_force(integration, source) if source else None
+        first = releases.get_in_force(integration, source) if source else None
         if first is not None and first.revision_id == revision.pk:
-            issued = releases.promote(integration, environment, by=by, reason=reason, seen=seen)
+            issued = releases.promote(integration, environment, by=by, reason=reason, seen_release=seen)
         else:
-            issued = releases.publish(revision, environment, by=by, reason=reason, seen=seen)
+            issued = releases.publish(revision, environment, by=by, reason=reason, seen_release=seen)
         words = f"{revision.version} is served in {environment.name} as release {issued.number}."
     messages.success(request, words)
     return redirect(_live(integration, environment))
@@ -153,12 +153,12 @@ def roll_back(request: PageRequest, slug: str) -> HttpResponse:
     target = _release(integration, environment, request.GET.get("to", ""))
     by, problem, status = signed_in(request), None, HTTPStatus.OK
     permissions.require_releaser(by)
-    before = releases.in_force(integration, environment)
+    before = releases.get_in_force(integration, environment)
     assert before is not None
     if request.method == "POST":
         reason, seen = request.POST.get("reason", ""), number(request.POST.get("seen", ""))
         try:
-            made = releases.roll_back(target, by=by, reason=reason, seen=seen)
+            made = releases.roll_back(target, by=by, reason=reason, seen_release=seen)
         except DomainError as refused:
             problem, status = refused, status_of(refused)
         else:

@@ -5,7 +5,7 @@ from django.shortcuts import render
 
 from console.listings import MAX_CURSOR_LENGTH, plain
 from console.requests import PageRequest
-from registry.models import Alert, keyset
+from registry.models import Alert, paginate
 
 MAX_FIRING = 200
 
@@ -18,6 +18,6 @@ def alerts(request: PageRequest) -> HttpResponse:
     context = {
         "firing": firing[:MAX_FIRING],
         "are_more_firing": len(firing) > MAX_FIRING,
-        "page": keyset(found.ended(), order="-started_at", cursor=cursor),
+        "page": paginate(found.ended(), order="-started_at", cursor=cursor),
     }
     return render(request, "console/monitoring/alerts.html", context)

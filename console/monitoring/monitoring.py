@@ -25,7 +25,7 @@ from registry.services.monitoring import (
     synthetic_checks,
     timeline,
 )
-from registry.services.monitoring.current import Current
+from registry.services.monitoring.current import EnvironmentHealth
 from registry.services.monitoring.service_levels import Performance
 
 CHANNELS = {"pagerduty": "PagerDuty", "slack": "Slack", "email": "E-mail", "webhook": "Webhook"}
@@ -35,7 +35,7 @@ CHANNELS = {"pagerduty": "PagerDuty", "slack": "Slack", "email": "E-mail", "webh
 class Line:
     """An environment with its current values."""
 
-    current: Current
+    current: EnvironmentHealth
     performance: Performance | None
     budget_left: int | None
     """The percentage of the error budget that is left."""
@@ -45,7 +45,7 @@ def monitoring(request: PageRequest, slug: str) -> HttpResponse:
     """Show what is known about the version in force in each environment."""
     by, integration = signed_in(request), subject.find(slug)
     context = subject.head(integration, by=by, tab="monitoring")
-    design = next(designs.subjects(slug), None)
+    design = next(designs.iter_subjects(slug), None)
     if design is not None and integration.in_force is not None:
         made = build_plan(design)
         lines = _lines(integration, design)
@@ -58,11 +58,13 @@ def monitoring(request: PageRequest, slug: str) -> HttpResponse:
             "sla": design.record.sla,
             "lines": lines,
             "pact_problem": pact_broker.find_problem(integration),
-            "moments": timeline.latest(integration),
-            "checks": synthetic_checks.possible(integration, integration.in_force.record),
-            "outages": synthetic_checks.outages(integration),
-            "may_keep_checks": permissions.may_keep_checks(by, integration),
-            "badges": [(place, badges.path(slug, place.slug), badges.url(slug, place.slug)) for place in places],
+            "moments": timeline.list_latest(integration),
+            "checks": synthetic_checks.list_targets(integration, integration.in_force.record),
+            "outages": synthetic_checks.list_outages(integration),
+            "may_keep_checks": permissions.may_manage_checks(by, integration),
+            "badges": [
+                (place, badges.build_path(slug, place.slug), badges.build_url(slug, place.slug)) for place in places
+            ],
             "files": [(each, f"/api/v1/integrations/{slug}/monitoring/{each.name}") for each in RENDERINGS],
             "page_url": request.build_absolute_uri(request.path),
             **_metrics(design, places),
@@ -71,10 +73,10 @@ def monitoring(request: PageRequest, slug: str) -> HttpResponse:
 
 
 def _lines(integration: Integration, design: Subject) -> list[Line]:
-    performances, allowed = service_levels.by_environment(integration), compute_budget(design)
+    performances, allowed = service_levels.load_by_environment(integration), compute_budget(design)
     return [
         Line(each, found, found.budget_left(allowed) if found else None)
-        for each in current.by_environment(integration)
+        for each in current.load_by_environment(integration)
         for found in [performances.get(each.environment.pk)]
     ]
 
@@ -83,8 +85,8 @@ def _metrics(design: Subject, environments: list[Environment]) -> dict[str, Any]
     """Return the record's metrics with their current values in Prometheus, if one is configured."""
     listed: list[Metric] = [each for each in design.record.monitoring.metrics if each.name]
     try:
-        found = prometheus.current_values(design.slug, [each.name or "" for each in listed])
-    except prometheus.NoAnswer as problem:
+        found = prometheus.fetch_current_values(design.slug, [each.name or "" for each in listed])
+    except prometheus.PrometheusError as problem:
         return {"prometheus_problem": str(problem)}
     if found is None:
         return {}

@@ -13,7 +13,7 @@ from console.forms import put_problems
 from console.people import signed_in
 from console.requests import PageRequest
 from registry.errors import Invalid
-from registry.models import Delegation, Notice, keyset
+from registry.models import Delegation, Notice, paginate
 from registry.services.accounts import delegations, preferences
 from registry.services.notifications import notices as telling
 
@@ -29,7 +29,7 @@ def notices(request: PageRequest) -> HttpResponse:
         telling.mark_read(by, [int(key) for key in request.POST.getlist("notice") if _is_key(key)] or None)
         return redirect("notices")
     cursor = request.GET.get("cursor", "").replace("\x00", "")
-    page = keyset(Notice.objects.filter(person=by), order="-id", cursor=cursor)
+    page = paginate(Notice.objects.filter(person=by), order="-id", cursor=cursor)
     return render(request, "console/notifications/notices.html", {"page": page, "unread": _unread(request)})
 
 
@@ -61,7 +61,7 @@ def count(request: PageRequest) -> HttpResponse:
 def mail(request: PageRequest) -> HttpResponse:
     """Turn notices by e-mail on or off."""
     wanted = "wants_mail" in request.POST
-    preferences.choose_mail(signed_in(request), wanted=wanted)
+    preferences.choose_mail(signed_in(request), wants_mail=wanted)
     messages.success(request, "Notices are also sent by e-mail." if wanted else "Notices are shown here only.")
     return redirect("account")
 

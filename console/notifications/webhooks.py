@@ -12,7 +12,7 @@ from console.people import signed_in
 from console.requests import PageRequest
 from registry import permissions
 from registry.errors import Invalid
-from registry.models import Delivery, Webhook, keyset
+from registry.models import Delivery, Webhook, paginate
 from registry.services.audit.announcements import KINDS
 from registry.services.notifications import webhooks as keeping
 
@@ -77,7 +77,7 @@ def _page(request: PageRequest, held: Webhook, more: dict[str, str]) -> HttpResp
     context = {
         "webhook": held,
         "kinds": [KINDS[kind] for kind in held.kinds if kind in KINDS],
-        "page": keyset(found, order="-id", cursor=request.GET.get("cursor", "").replace("\x00", "")),
+        "page": paginate(found, order="-id", cursor=request.GET.get("cursor", "").replace("\x00", "")),
         **more,
     }
     return render(request, "console/notifications/webhooks/webhook.html", context)

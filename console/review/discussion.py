@@ -138,5 +138,5 @@ def _is_new(comment: Comment, by: Person, since: Visit | None) -> bool:
 
 
 def _settles(revision: Revision, by: Person) -> bool:
-    wrote = permissions.contributions_since_approval(revision.integration).filter(person=by)
+    wrote = permissions.select_contributions_since_approval(revision.integration).filter(person=by)
     return permissions.may_release(by) and not wrote.exists()

@@ -30,14 +30,14 @@ from registry.models import (
     SignOff,
     Version,
     Visit,
-    version_of,
+    to_version,
 )
 from registry.permissions import RoleOffer
 from registry.record import DesignRecord, labels
 from registry.record.findings import Finding, Problem, RelatedPlace, Severity
 from registry.services.authoring import across, revisions, verdicts
 from registry.services.review import approvals, reviews, submitting, viewed
-from registry.services.signers import Signers, signed_names, signers
+from registry.services.signers import Signers, get_signed_ids, list_signers
 
 # --- submitting -----------------------------------------------------------------------------------------------------
 
@@ -67,7 +67,7 @@ def submit(request: PageRequest, slug: str) -> HttpResponse:
         return _submit_page(request, *_again(integration, draft), [], notice, status=409)
     except DomainError as refused:
         return _submit_page(request, integration, draft, [], f"{refused.message} {refused.fix}", status=409)
-    waiting = [each.names for each in signers(review, review.minimums)[1:] if each.people]
+    waiting = [each.names for each in list_signers(review, review.minimums)[1:] if each.people]
     messages.success(request, f"Submitted. Waiting for signatures: {', '.join(waiting)}. Sign as author next.")
     return redirect("review", slug)
 
@@ -98,7 +98,7 @@ def _submit_page(
     status: int = 200,
 ) -> HttpResponse:
     by_path = {each.path: each for each in problems or []}
-    found = [_question(request, integration, each, by_path) for each in revisions.findings(draft)]
+    found = [_question(request, integration, each, by_path) for each in revisions.list_findings(draft)]
     by_severity = {each: [q for q in found if q.finding.severity == each] for each in Severity}
     base = integration.in_force
     author = signed_in(request)
@@ -115,10 +115,10 @@ def _submit_page(
         # The page scrolls to the first missing answer.
         "first_missing": next((each.finding.key for each in found if each.problem), "change_note" if problems else ""),
         "notice": notice,
-        "signers": signers(preview, preview.minimums),
+        "signers": list_signers(preview, preview.minimums),
         "requirement": requirement,
         "verdict": verdicts.judge_draft(base, draft),
-        "impact": across.impact_of(draft, base.record if base else None, draft.record),
+        "impact": across.compute_impact(draft, base.record if base else None, draft.record),
         **_difference(integration, base, draft.version, draft.record),
     }
     return render(request, "console/review/submit.html", context, status=status)
@@ -278,7 +278,7 @@ def _review_page(
         "say_at": on if is_saying and on in shown_places else None,
         "say_elsewhere": is_saying and on not in shown_places,
         "may_mark": shown.is_open and shown.pk == rounds[0].pk,
-        "viewed": viewed.sections(shown, by=by),
+        "viewed": viewed.get_sections(shown, by=by),
         "open_threads": sum(not each.thread.is_resolved for each in talk),
         "new_comments": sum(said.is_new for each in talk for said in each.comments),
         "refused_thread": thread,
@@ -291,7 +291,9 @@ def _review_page(
         "seen": seen,
         "text_changed": seen is not None and seen.review.content_hash != shown.content_hash,
         "since_seen": _since_seen(request, seen),
-        "impact": across.impact_of(shown.revision, base.record if base else None, record) if shown.is_open else None,
+        "impact": across.compute_impact(shown.revision, base.record if base else None, record)
+        if shown.is_open
+        else None,
         "findings": found,
         "serious": [each for each in found if each["severity"] != Severity.HINT],
         "hints": [each for each in found if each["severity"] == Severity.HINT],
@@ -329,14 +331,14 @@ class LastSignature:
 def judge_review(review: Review) -> verdicts.Verdict:
     """Judge the text of a round against the version that was in force."""
     base = review.revision.based_on
-    return verdicts.judge(version_of(base) if base else None, Version(review.version, review.revision, review))
+    return verdicts.judge(to_version(base) if base else None, Version(review.version, review.revision, review))
 
 
 def last_signature(shown: Review, verdict: verdicts.Verdict) -> LastSignature:
     """Describe what happens to an open review when its last missing signature is given."""
-    major, minor = reviews.approved_version(shown.revision.based_on, shown.revision, verdict)
+    major, minor = reviews.compute_approved_version(shown.revision.based_on, shown.revision, verdict)
     served = Environment.objects.filter(promoted_from=None).values_list("name", flat=True)
-    return LastSignature(f"{major}.{minor}", tuple(served), reviews.threads_in_the_way(shown))
+    return LastSignature(f"{major}.{minor}", tuple(served), reviews.count_blocking_threads(shown))
 
 
 def _next_to_sign(by: Person, shown: Review) -> Review | None:
@@ -378,11 +380,11 @@ def _document_url(shown: Review, path: str) -> str:
 def _seats(by: Person, integration: Integration, shown: Review, rounds: list[Review]) -> list[Seat]:
     until = [each for each in rounds if each.revision_id == shown.revision_id and each.round <= shown.round]
     given = [sign_off for each in until for sign_off in each.sign_offs.all()]
-    used = signed_names(shown)
+    used = get_signed_ids(shown)
     shown.integration = integration
-    offers = {each.role: each for each in permissions.roles_for(by, shown)}
+    offers = {each.role: each for each in permissions.list_role_offers(by, shown)}
     seats = []
-    for each in signers(shown, shown.minimums):
+    for each in list_signers(shown, shown.minimums):
         own = [sign_off for sign_off in given if sign_off.role == each.role]
         standing = tuple(sign_off for sign_off in own if sign_off.voided_at is None)
         voided = tuple(sign_off for sign_off in own if sign_off.voided_at is not None)

@@ -47,7 +47,7 @@ def _answer(request: PageRequest, slug: str, role: str, *, carried: bool) -> Htt
         raise Http404("nothing is under review")
     by = signed_in(request)
     seen = form["seen"] if is_sent else request.GET.get("seen", shown.content_hash)
-    offer = next((each for each in permissions.roles_for(by, shown) if each.role == role), None)
+    offer = next((each for each in permissions.list_role_offers(by, shown) if each.role == role), None)
     if offer is None:
         raise Http404(f"this review asks for no {role}")
     if confirmation:

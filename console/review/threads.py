@@ -102,7 +102,7 @@ def proposal(request: PageRequest, slug: str, key: int) -> HttpResponse:
     """Accept or decline a proposed value."""
     found = Comment.objects.select_related("thread", "by")
     held = get_object_or_404(found, pk=key, thread__revision__integration__slug=slug)
-    act: Callable[..., object] = threads.decline if "decline" in request.POST else threads.take
+    act: Callable[..., object] = threads.decline if "decline" in request.POST else threads.accept
     try:
         done = act(held, by=signed_in(request))
     except DomainError as refused:

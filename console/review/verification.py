@@ -16,7 +16,7 @@ from registry.services.review import verification
 def verify(request: PageRequest, digest: str = "") -> HttpResponse:
     """Look up a content hash, a release hash or an ETag, show who signed it, and verify the content."""
     typed = digest or request.GET.get("hash", "").replace("\x00", "").strip()
-    found = verification.hash_in(typed)
+    found = verification.extract_hash(typed)
     if found and digest != found:
         return redirect("verify", found)
     verified = verification.verify(found) if found else None
@@ -36,6 +36,6 @@ def evidence(request: PageRequest, slug: str) -> HttpResponse:
     review = (rounds.filter(pk=int(key)) if key else rounds.order_by("-id")).first()
     if review is None:
         raise Http404("nothing was reviewed")
-    name = f"{bundles.folder(review)}.zip"
+    name = f"{bundles.build_folder_name(review)}.zip"
     headers = {"Content-Disposition": f'attachment; filename="{name}"', "Cache-Control": "private, no-store"}
-    return HttpResponse(bundles.bundle(review), content_type="application/zip", headers=headers)
+    return HttpResponse(bundles.build_bundle(review), content_type="application/zip", headers=headers)

@@ -134,7 +134,7 @@ def choice(value: str | None) -> str:
 @register.filter
 def act(kind: str) -> str:
     """Return the description of an event in the audit log."""
-    return event_names.WORDS.get(kind, kind)
+    return event_names.LABELS.get(kind, kind)
 
 
 @register.filter

@@ -24,7 +24,7 @@ from registry.models import (
 )
 from registry.services import locks
 from registry.services.audit import events
-from registry.services.text import MAX_REMARK_LENGTH, Reading, browsed, fitted
+from registry.services.text import MAX_REMARK_LENGTH, Validator, normalize_like_browser, truncate
 
 MANY = 100
 """The number of messages above which a redrive, or the discards of one day, need a second user."""
@@ -59,7 +59,7 @@ def reopen(source: DeadLetterSource, keys: Iterable[int], *, why: str, by: Perso
     """Reopen parked, archived and presumably resolved messages whose content is stored. Return how many."""
     permissions.require_letter_editor(by)
     keys = set(keys)
-    locks.integration(source.integration_id)
+    locks.lock_integration(source.integration_id)
     presumed = DeadLetter.objects.filter(source=source, pk__in=keys, state=State.PRESUMED_RESOLVED).order_by("pk")
     presumed_keys = set(presumed.select_for_update(no_key=True).values_list("pk", flat=True))
     deleted = presumed_keys - set(Payload.objects.filter(letter__in=presumed_keys).values_list("letter", flat=True))
@@ -87,7 +87,7 @@ def discard(source: DeadLetterSource, keys: Iterable[int], *, why: str, by: Pers
     keys = set(keys)
     permissions.require_letter_editor(by)
     # Hold the lock until the end, so that no message is reopened between the check and the discard.
-    locks.integration(source.integration_id)
+    locks.lock_integration(source.integration_id)
     if because := needs_second(source, max(among, len(keys)), by=by):
         mine = DeadLetter.objects.filter(source=source, pk__in=keys).exclude(state=State.ARCHIVED)
         own = DeadLetter.objects.filter(source=source, pk__in=keys, state=State.ARCHIVED, moved_by=by)
@@ -128,7 +128,7 @@ def settle_uncertain(letter: DeadLetter, *, arrived: bool, why: str, by: Person)
     If it did not arrive, the message is queued again in its redrive, or reopened if the redrive has ended.
     """
     why = _reason(why, by)
-    locks.integration(letter.source.integration_id)
+    locks.lock_integration(letter.source.integration_id)
     of_letter = RedriveJob.objects.under_way().filter(items__letter=letter, items__state=Item.UNCERTAIN)
     job = of_letter.select_for_update(no_key=True, of=("self",)).first()
     held = DeadLetter.objects.select_for_update().get(pk=letter.pk)
@@ -155,7 +155,7 @@ def assign(source: DeadLetterSource, keys: Iterable[int], *, to: Person | None, 
     permissions.require_letter_editor(by)
     if to is not None and not to.is_active:
         raise Conflict(f"{to.name}'s account is disabled.", "Choose someone else.")
-    locks.integration(source.integration_id)
+    locks.lock_integration(source.integration_id)
     found = DeadLetter.objects.filter(source=source, pk__in=set(keys))
     told = sorted(found.values_list("pk", flat=True))
     found.update(assignee=to)
@@ -167,10 +167,10 @@ def assign(source: DeadLetterSource, keys: Iterable[int], *, to: Person | None, 
 def note(letter: DeadLetter, *, text: str, by: Person) -> LetterNote:
     """Add a note to a message."""
     permissions.require_letter_editor(by)
-    reading = Reading()
-    text = reading.prose("text", text, max_length=MAX_NOTE_LENGTH)
+    reading = Validator()
+    text = reading.clean_text("text", text, max_length=MAX_NOTE_LENGTH)
     reading.done()
-    locks.integration(letter.source.integration_id)
+    locks.lock_integration(letter.source.integration_id)
     noted = LetterNote.objects.create(letter=letter, by=by, at=timezone.now(), text=text)
     # A note may quote hidden values, and the audit log is never deleted: log only the note's hash.
     told = {"letter": letter.pk, "note": noted.pk, "sha256": payloads.sha256(text.encode())}
@@ -194,11 +194,15 @@ def reveal(letter: DeadLetter, path: str, *, reason: str, by: Person) -> str:
     opened = payloads.opened(letter)
     hidden = masking.shown(opened, letter.source.masked).hidden
     # Browsers normalize line breaks, so the submitted path may differ from the header's name.
-    found = [path] if path in hidden else [each for each in hidden if browsed(each) == browsed(path)]
+    found = (
+        [path]
+        if path in hidden
+        else [each for each in hidden if normalize_like_browser(each) == normalize_like_browser(path)]
+    )
     value = masking.value_at(opened, found[0]) if len(found) == 1 else None
     if value is None:
         raise Conflict("Nothing is hidden there.", "Choose one of the hidden values.")
-    told = {"letter": letter.pk, "path": fitted(found[0], MAX_PATH_LENGTH), "reason": reason}
+    told = {"letter": letter.pk, "path": truncate(found[0], MAX_PATH_LENGTH), "reason": reason}
     if len(found[0]) > MAX_PATH_LENGTH:
         told["path_sha256"] = payloads.sha256(found[0].encode(errors="replace"))
     _tell_of(letter, "letter.revealed", told, by=by)
@@ -231,7 +235,7 @@ def raw(letter: DeadLetter, *, by: Person) -> bytes:
 
 def _revealing(reason: str, by: Person) -> str:
     permissions.require_revealer(by)
-    reading = Reading()
+    reading = Validator()
     reason = reading.line("reason", reason, max_length=MAX_REMARK_LENGTH)
     reading.done()
     return reason
@@ -253,7 +257,7 @@ def _moved(
     by: Person,
 ) -> int:
     why = _reason(why, by)
-    locks.integration(source.integration_id)
+    locks.lock_integration(source.integration_id)
     found = DeadLetter.objects.filter(source=source, pk__in=set(keys)).order_by("pk")
     held = dict(found.filter(state__in=was).select_for_update().values_list("pk", "state"))
     if not held:
@@ -267,7 +271,7 @@ def _moved(
 
 def _reason(why: str, by: Person) -> str:
     permissions.require_letter_editor(by)
-    reading = Reading()
+    reading = Validator()
     why = reading.line("why", why, max_length=MAX_REMARK_LENGTH)
     reading.done()
     return why

@@ -32,7 +32,7 @@ def collect_all(*, limit: int = MAX_AT_ONCE) -> int:
     """Collect from all sources that are read, the least recently read first. Return the number of messages."""
     deadline = time.monotonic() + MAX_RUN_S
     reads = DeadLetterSource.objects.active().exclude(mode=DeadLetterSource.Mode.COUNTS)
-    due = reads.free(timezone.now()).order_by(F("looked_at").asc(nulls_first=True), "id")
+    due = reads.without_lease(timezone.now()).order_by(F("looked_at").asc(nulls_first=True), "id")
     taken = 0
     for key in list(due.values_list("pk", flat=True)):
         if time.monotonic() > deadline:

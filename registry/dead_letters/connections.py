@@ -23,7 +23,7 @@ from registry.dead_letters.brokers import BrokerError, NoSuchPlace, Place, Unrea
 from registry.errors import kind_and_place
 from registry.models import Broker, Environment, Person
 from registry.services.audit import events
-from registry.services.text import Reading
+from registry.services.text import Validator
 
 log = logging.getLogger(__name__)
 
@@ -53,18 +53,20 @@ def save(
 ) -> Broker:
     """Define a broker, or change it. Its name, environment and kind can't be changed."""
     permissions.require_broker_editor(by)
-    reading = Reading()
+    reading = Validator()
     held = Broker.objects.select_for_update(no_key=True).get(pk=broker.pk) if broker else None
     slug, kind = (held.slug, held.kind) if held else (reading.slug("slug", slug), kind)
     if kind not in Broker.Kind.values:
-        reading.refuse("kind", "is not a kind of broker", f"Choose one of {', '.join(Broker.Kind.values)}.")
+        reading.add_error("kind", "is not a kind of broker", f"Choose one of {', '.join(Broker.Kind.values)}.")
     fields = {
         "url": _url(reading, kind, url),
         "credentials": _reference(reading, credentials),
         "is_active": is_active,
     }
     if held is None and Broker.objects.filter(slug=slug, environment=environment).exists():
-        reading.refuse("slug", f"already exists in {environment.name}", "Change that broker, or choose another name.")
+        reading.add_error(
+            "slug", f"already exists in {environment.name}", "Change that broker, or choose another name."
+        )
     reading.done()
     before = {name: getattr(held, name) for name in fields} if held else {}
     if held is None:
@@ -133,7 +135,7 @@ class Tried:
 def tried(broker: Broker, place: str, kind: str = "", *, by: Person) -> Tried:
     """Test whether the broker responds and has this queue, stream or topic. Nothing is changed there."""
     permissions.require_broker_editor(by)
-    reading = Reading()
+    reading = Validator()
     place = reading.line("place", place, max_length=300)
     kind = reading.line("place_kind", kind, max_length=20, required=False)
     reading.done()
@@ -165,28 +167,28 @@ def closed_doors(broker: Broker) -> list[str]:
     return missing
 
 
-def _url(reading: Reading, kind: str, value: str) -> str:
+def _url(reading: Validator, kind: str, value: str) -> str:
     url = reading.line("url", value, max_length=500)
     if url and kind in Broker.Kind.values:
         try:
             addresses.read(kind, url)
         except Misread as why:
-            reading.refuse("url", why.what, why.fix)
+            reading.add_error("url", why.what, why.fix)
     return url
 
 
-def _reference(reading: Reading, value: str) -> str:
+def _reference(reading: Validator, value: str) -> str:
     """Validate where the password is stored. Whether it exists there is only checked when it is used."""
     text = reading.line("credentials", value, max_length=300, required=False)
     source, _, name = text.partition(":")
     if text and not (source == "env" and name.startswith(VARIABLE) and name.isidentifier()) and source != "file":
-        reading.refuse(
+        reading.add_error(
             "credentials",
             "do not say where to find the user name and password",
             f"Write env:{VARIABLE}… for a variable, or file:/… for a file in {settings.BROKER_SECRETS}.",
         )
     elif source == "file" and not _is_kept_apart(Path(name)):
-        reading.refuse("credentials", "name a file elsewhere", f"Put it in {settings.BROKER_SECRETS}.")
+        reading.add_error("credentials", "name a file elsewhere", f"Put it in {settings.BROKER_SECRETS}.")
     return text
 
 

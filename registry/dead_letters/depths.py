@@ -9,8 +9,8 @@ from registry.dead_letters import connections
 from registry.dead_letters.brokers import BrokerError
 from registry.dead_letters.leases import MAX_RUN_S, unexpected
 from registry.models import DeadLetterSource, DepthReading
-from registry.models.letters import open_since
-from registry.services.text import fitted
+from registry.models.letters import select_open_since
+from registry.services.text import truncate
 
 
 def count_depths() -> int:
@@ -36,7 +36,7 @@ def _count(source: DeadLetterSource) -> bool:
     except Exception as problem:
         trouble = unexpected(problem, source)
     now = timezone.now()
-    told = {"looked_at": now, "trouble": fitted(trouble, 500), "open_since": open_since()}
+    told = {"looked_at": now, "trouble": truncate(trouble, 500), "open_since": select_open_since()}
     if depth is not None:
         told |= {"depth": depth.messages, "oldest_at": depth.oldest_at}
     row = DeadLetterSource.objects.filter(pk=source.pk)

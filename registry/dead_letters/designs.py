@@ -26,7 +26,7 @@ class Proposal:
 
 def served_design(source: DeadLetterSource) -> DesignRecord | None:
     """Return the design served in the source's environment, or the approved one if none is served there."""
-    served = releases.in_force(source.integration, source.broker.environment)
+    served = releases.get_in_force(source.integration, source.broker.environment)
     revision = served.revision if served else source.integration.in_force
     return revision.record if revision else None
 

@@ -12,7 +12,7 @@ from registry.dead_letters.masking import Mask
 from registry.dead_letters.parsing import Terms
 from registry.errors import kind_and_place
 from registry.models import DeadLetterSource
-from registry.services.text import fitted
+from registry.services.text import truncate
 
 log = logging.getLogger(__name__)
 LEASE = timedelta(minutes=2)
@@ -47,7 +47,9 @@ class Reader:
 def claim(key: int) -> Reader | None:
     """Take a lease on the source. Return None if another worker has it, or if the source isn't read."""
     now = timezone.now()
-    reads = DeadLetterSource.objects.active().free(now).exclude(mode=DeadLetterSource.Mode.COUNTS).filter(pk=key)
+    reads = (
+        DeadLetterSource.objects.active().without_lease(now).exclude(mode=DeadLetterSource.Mode.COUNTS).filter(pk=key)
+    )
     source = (
         reads.select_related("broker__environment", "integration")
         .select_for_update(no_key=True, skip_locked=True, of=("self",))
@@ -68,7 +70,7 @@ def release(reader: Reader, trouble: str, *, through: datetime | None, rest: tim
     """
     mine = DeadLetterSource.objects.filter(pk=reader.source.pk, fence=reader.fence)
     now, read = timezone.now(), {"read_through_at": through} if through else {}
-    mine.update(lease_until=now + rest if rest else None, looked_at=now, trouble=fitted(trouble, 500), **read)
+    mine.update(lease_until=now + rest if rest else None, looked_at=now, trouble=truncate(trouble, 500), **read)
 
 
 def unexpected(problem: Exception, source: DeadLetterSource) -> str:

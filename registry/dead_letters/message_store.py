@@ -23,7 +23,7 @@ from registry.dead_letters.redrives import returns
 from registry.dead_letters.trends import hour_of
 from registry.models import DeadLetter, DeadLetterGroup, DeadLetterSource, RedriveAttempt
 from registry.models.sources import READINGS_KEPT_DAYS
-from registry.services.text import fitted
+from registry.services.text import truncate
 
 State = DeadLetter.State
 PATIENCE_S = 30
@@ -132,7 +132,7 @@ def _descend(source: DeadLetterSource, letter: DeadLetter, found: Found, attempt
     else:
         lineage = returns.came_back_as_before(attempt, at)
     letter.parent, letter.root, letter.redrive_count = lineage.parent, lineage.root, lineage.redrive_count
-    letter.why = fitted(lineage.parked_why or lineage.told, 500)
+    letter.why = truncate(lineage.parked_why or lineage.told, 500)
     if lineage.parked_why:
         letter.state = State.PARKED
 

@@ -20,7 +20,7 @@ from registry.models import DeadLetter, DeadLetterGroup, DeadLetterSource, Redri
 from registry.record import DesignRecord
 from registry.record.findings import InvalidRecord
 from registry.sealing import Seal
-from registry.services.text import fitted
+from registry.services.text import truncate
 
 MAX_READ_SIZE = 200_000
 """The maximum size of a body that is parsed, in bytes. Larger ones are only stored."""
@@ -116,9 +116,9 @@ def letter(
         ordering_key=hide_key(source, _ordering_key(source, found, body, terms), mask),
         moved_at=at,
         attempts=death.attempts if death.attempts is not None and 0 <= death.attempts <= MAX_ATTEMPTS else None,
-        schema_problem=problem and fitted(mask.redact(problem), 500),
-        position=fitted(found.position, 200),
-        partition=fitted(found.partition, 100),
+        schema_problem=problem and truncate(mask.redact(problem), 500),
+        position=truncate(found.position, 200),
+        partition=truncate(found.partition, 100),
         size=len(found.body),
         died_at=died_at(found, death, at),
         harvested_at=at,
@@ -138,20 +138,20 @@ def describe_payload(source: DeadLetterSource, payload: Opened, body: Body, mask
     origin = messages.find_origin(source, payload)
     facts = {name: _fact(headers, body, name, mask) for name in source.searchable}
     return {
-        "reason": fitted(failure.reason, 100),
-        "error_class": fitted(failure.error_class, 300),
-        "message": fitted(failure.message, 2_000),
-        "origin": fitted(failure.origin, 300),
+        "reason": truncate(failure.reason, 100),
+        "error_class": truncate(failure.error_class, 300),
+        "message": truncate(failure.message, 2_000),
+        "origin": truncate(failure.origin, 300),
         "origin_conflict": origin.conflict and _hide_conflict(origin.conflict, failure, mask),
         "differences": [mask.copies.redact(text) for text in differences.describe_differences(source, payload, origin)],
-        "event_type": fitted(mask.copies.redact(_shown_type(headers, body, failure, mask)), 300),
-        "content_type": fitted(first(headers, *CONTENT_TYPE), 200),
+        "event_type": truncate(mask.copies.redact(_shown_type(headers, body, failure, mask)), 300),
+        "content_type": truncate(first(headers, *CONTENT_TYPE), 200),
         "facts": {name: text for name, text in facts.items() if text},
     }
 
 
 def _hide_conflict(conflict: str, failure: Death, mask: Mask) -> str:
-    return HIDDEN if failure.origin == HIDDEN else fitted(mask.redact(conflict), 300)
+    return HIDDEN if failure.origin == HIDDEN else truncate(mask.redact(conflict), 300)
 
 
 def hide_id(source: DeadLetterSource, wire_id: str, mask: Mask) -> dict[str, Any]:
@@ -188,16 +188,16 @@ def _group(source: DeadLetterSource, of: DeadLetter, death: Death, mask: Mask) -
     """Return the unsaved group of a message. Its key is computed from all details of the failure, but it only displays
     those that aren't hidden. Errors that only differ in masked values have the same cause.
     """
-    message = fitted(death.message, 2_000)
+    message = truncate(death.message, 2_000)
     if HIDDEN in of.message and of.message != HIDDEN:
         message = mask.redact(failure_headers.normalised(message))
-    said = (fitted(death.error_class, 300), fitted(death.reason, 100), message)
+    said = (truncate(death.error_class, 300), truncate(death.reason, 100), message)
     return DeadLetterGroup(
         source=source,
         key=failure_headers.group_key(*said),
         error_class=of.error_class,
         reason=of.reason,
-        message=fitted(failure_headers.normalised(of.message), 300),
+        message=truncate(failure_headers.normalised(of.message), 300),
         first_at=of.died_at,
         last_at=of.died_at,
     )
@@ -265,7 +265,7 @@ def _place(told: str, generation: int) -> str:
 
 def _whole(identity: str) -> str:
     """Shorten an identity to the column's length without causing collisions."""
-    kept = fitted(identity, MAX_ID_LENGTH)
+    kept = truncate(identity, MAX_ID_LENGTH)
     if kept == identity:
         return kept
     return f"{kept[:400]}#{hashlib.sha256(identity.encode(errors='surrogatepass')).hexdigest()}"
@@ -273,12 +273,12 @@ def _whole(identity: str) -> str:
 
 def _wire_id(source: DeadLetterSource, found: Found, body: Body) -> str:
     given = message_id(source, found, body) or found.message_id
-    return fitted(given, MAX_ID_LENGTH) or f"reg:{uuid.uuid4()}"
+    return truncate(given, MAX_ID_LENGTH) or f"reg:{uuid.uuid4()}"
 
 
 def _event_type(headers: Headers, body: Body, death: Death) -> str:
     """Return the type according to CloudEvents, or else the library that wrote the headers."""
-    return fitted(first(headers, *TYPE) or _told_in(body, "type") or death.event_type, 300)
+    return truncate(first(headers, *TYPE) or _told_in(body, "type") or death.event_type, 300)
 
 
 def _shown_type(seen: Headers, body: Body, death: Death, mask: Mask) -> str:
@@ -292,7 +292,7 @@ def _told_in(body: Body, name: str) -> str:
 
 
 def _ordering_key(source: DeadLetterSource, found: Found, body: Body, terms: Terms) -> str:
-    key = fitted(_key(found, body, terms), MAX_KEY_LENGTH)
+    key = truncate(_key(found, body, terms), MAX_KEY_LENGTH)
     is_hidden = terms.hides_key or terms.mask.is_opaque(key)
     return hidden_key(Seal(source.sealed_key), key) if key and is_hidden else key
 
@@ -312,7 +312,7 @@ def _fact(seen: Headers, body: Body, name: str, mask: Mask) -> str:
     text = first(seen, name) or body.at(name)
     if text and (mask.covers(name) or mask.is_opaque(text)):
         return HIDDEN
-    return fitted(mask.copies.redact(text), MAX_FACT_LENGTH)
+    return truncate(mask.copies.redact(text), MAX_FACT_LENGTH)
 
 
 def _schema_problem(body: Body, kind: str, terms: Terms) -> str | None:
@@ -321,11 +321,11 @@ def _schema_problem(body: Body, kind: str, terms: Terms) -> str | None:
     if schema is None or not body.is_read:
         return None
     if body.problem:
-        return fitted(f"The body is not JSON: {body.problem}", 500) if not terms.mask else "The body is not JSON."
+        return truncate(f"The body is not JSON: {body.problem}", 500) if not terms.mask else "The body is not JSON."
     told = partial(schemas.describe_without_value, hides=terms.mask.hides) if terms.mask else None
     compared, steps = schemas.validate_value(schema, body.data, min(schemas.MAX_STEPS, terms.steps), format_error=told)
     terms.steps -= steps
-    return None if compared.is_unchecked else fitted(str(compared), 500)
+    return None if compared.is_unchecked else truncate(str(compared), 500)
 
 
 def _is_sound(schema: str) -> bool:

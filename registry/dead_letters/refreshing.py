@@ -13,7 +13,7 @@ from registry.dead_letters.parsing import Terms
 from registry.errors import Conflict
 from registry.models import DeadLetter, DeadLetterGroup, DeadLetterSource, Payload
 from registry.sealing import Seal, Unsealed
-from registry.services.text import fitted
+from registry.services.text import truncate
 
 BATCH = 500
 MAX_BATCH_BYTES = 32_000_000
@@ -92,7 +92,7 @@ def _compute_columns(letter: DeadLetter, seal: Seal, terms: Terms) -> dict[str, 
         **parsing.describe_payload(letter.source, payload, parsing.read(payload.body), mask),
         **parsing.hide_id(letter.source, payloads.open_wire_id(letter, seal=seal), mask),
         "ordering_key": parsing.hide_key(letter.source, letter.ordering_key, mask),
-        "schema_problem": letter.schema_problem and fitted(mask.redact(letter.schema_problem), 500),
+        "schema_problem": letter.schema_problem and truncate(mask.redact(letter.schema_problem), 500),
     }
 
 
@@ -112,7 +112,7 @@ def _rename_group(letter: DeadLetter, *, has_payload: bool) -> None:
     DeadLetterGroup.objects.filter(pk=letter.group_id).update(
         error_class=letter.error_class,
         reason=letter.reason,
-        message=fitted(failure_headers.normalised(letter.message), 300),
+        message=truncate(failure_headers.normalised(letter.message), 300),
     )
 
 

@@ -15,7 +15,7 @@ from registry.dead_letters.reading_modes import modes, risk
 from registry.models import Broker, DeadLetterSource, Integration, Person
 from registry.services import locks
 from registry.services.audit import events
-from registry.services.text import Reading
+from registry.services.text import Validator
 
 Mode = DeadLetterSource.Mode
 Policy = DeadLetterSource.UnknownPolicy
@@ -47,9 +47,9 @@ def define(
     by: Person,
 ) -> DeadLetterSource:
     """Define a source for one topic of the approved design. It is only counted until its owner agrees to more."""
-    held = locks.integration(integration.pk)
+    held = locks.lock_integration(integration.pk)
     permissions.require_source_keeper(by, held)
-    reading = Reading()
+    reading = Validator()
     named = _place(reading, held, broker, topic=topic, topic_kind=topic_kind, place=place, place_kind=place_kind)
     fields = named | _fields(
         reading,
@@ -87,7 +87,7 @@ def change(
     """Change how messages are stored and redriven. The place itself can't be changed: define another source instead."""
     held = _held(source)
     permissions.require_source_keeper(by, held.integration)
-    reading = Reading()
+    reading = Validator()
     fields = _fields(
         reading,
         masked=masked,
@@ -113,12 +113,12 @@ def change_mode(source: DeadLetterSource, mode: str, *, agreed: bool = False, by
     """Change how the source is read. `agreed` confirms that the user accepts the side effects described by `risk`."""
     held = _held(source)
     permissions.require_source_keeper(by, held.integration)
-    reading = Reading()
+    reading = Validator()
     if mode not in modes(held):
         broker = held.broker.get_kind_display()
-        reading.refuse("mode", f"is not possible at {broker}", f"Choose {' or '.join(modes(held))}.")
+        reading.add_error("mode", f"is not possible at {broker}", f"Choose {' or '.join(modes(held))}.")
     elif mode != Mode.COUNTS and not agreed:
-        reading.refuse("agreed", "is missing", f"Confirm this: {risk(held, mode)}")
+        reading.add_error("agreed", "is missing", f"Confirm this: {risk(held, mode)}")
     reading.done()
     if mode == held.mode:
         return held
@@ -156,7 +156,7 @@ def searched_by(source: DeadLetterSource) -> list[str]:
 
 
 def _place(
-    reading: Reading,
+    reading: Validator,
     integration: Integration,
     broker: Broker,
     *,
@@ -174,18 +174,18 @@ def _place(
     }
     designed = designed_topic(integration, fields["topic"])
     if fields["topic"] and designed is None:
-        reading.refuse(
+        reading.add_error(
             "topic", "is not a topic of the approved design", "Choose one of its topics, or have the design approved."
         )
     elif designed and designed.broker and broker_slug(designed.broker) != broker.slug:
-        reading.refuse("broker", f"is not {designed.broker}, where the design has this topic", "Choose that broker.")
+        reading.add_error("broker", f"is not {designed.broker}, where the design has this topic", "Choose that broker.")
     if fields["place"] and fields["place"] == fields["topic"]:
-        reading.refuse(
+        reading.add_error(
             "place", "is the source topic itself", "Enter the queue or stream that receives failed messages."
         )
     other = DeadLetterSource.objects.filter(broker=broker, place=fields["place"]).select_related("integration").first()
     if other:
-        reading.refuse(
+        reading.add_error(
             "place",
             f"is read for {other.integration.name} already",
             "Each queue or stream can only be added as a source once.",
@@ -193,18 +193,20 @@ def _place(
     return fields
 
 
-def _kind(reading: Reading, path: str, value: str, broker: Broker, known: Mapping[Broker.Kind, tuple[str, ...]]) -> str:
+def _kind(
+    reading: Validator, path: str, value: str, broker: Broker, known: Mapping[Broker.Kind, tuple[str, ...]]
+) -> str:
     kind = reading.line(path, value, max_length=20, required=False)
     allowed = known.get(Broker.Kind(broker.kind), ())
     if allowed and kind not in allowed:
-        reading.refuse(path, "is missing", f"Choose one of {', '.join(allowed)}.")
+        reading.add_error(path, "is missing", f"Choose one of {', '.join(allowed)}.")
     elif kind and not allowed and broker.kind != Broker.Kind.REDIS_STREAMS:
-        reading.refuse(path, f"is not supported by {broker.get_kind_display()}", "Leave it empty.")
+        reading.add_error(path, f"is not supported by {broker.get_kind_display()}", "Leave it empty.")
     return kind
 
 
 def _fields(
-    reading: Reading,
+    reading: Validator,
     *,
     masked: Iterable[str],
     searchable: Iterable[str],
@@ -215,17 +217,17 @@ def _fields(
 ) -> dict[str, Any]:
     hidden, shown = _names(reading, "masked", masked), _names(reading, "searchable", searchable)
     if both := [each for each in shown if Mask(hidden).covers(each)]:
-        reading.refuse(
+        reading.add_error(
             "searchable",
             f"names {both[0]}, which is masked",
             "Searchable values are stored unencrypted. Remove it from one of the lists.",
         )
     if ids := [each for each in hidden if any(map(Mask([each]).hides_header, ID))]:
-        reading.refuse(
+        reading.add_error(
             "masked", f"names {ids[0]}, which is the id", "The id identifies the message, so it can't be hidden."
         )
     if unknown_policy and unknown_policy not in Policy.values:
-        reading.refuse(
+        reading.add_error(
             "unknown_policy",
             "is not known",
             f"Choose {' or '.join(Policy.values)}, or leave it empty to use the design's.",
@@ -243,27 +245,27 @@ def _fields(
     }
 
 
-def _read_routing(reading: Reading, origin_aliases: Iterable[str], partitioner: str) -> dict[str, Any]:
+def _read_routing(reading: Validator, origin_aliases: Iterable[str], partitioner: str) -> dict[str, Any]:
     if partitioner not in Partitioner.values:
-        reading.refuse("partitioner", "is not known", f"Choose {' or '.join(Partitioner.values)}.")
+        reading.add_error("partitioner", "is not known", f"Choose {' or '.join(Partitioner.values)}.")
     return {"origin_aliases": _names(reading, "origin_aliases", origin_aliases), "partitioner": str(partitioner)}
 
 
-def _names(reading: Reading, path: str, values: Iterable[str]) -> list[str]:
+def _names(reading: Validator, path: str, values: Iterable[str]) -> list[str]:
     names = list(dict.fromkeys(each.strip() for each in values if each.strip()))
     if len(names) > MAX_FIELDS:
-        reading.refuse(path, f"are more than {MAX_FIELDS}", "Name fewer.")
+        reading.add_error(path, f"are more than {MAX_FIELDS}", "Name fewer.")
     return [reading.line(path, each) for each in names[:MAX_FIELDS]]
 
 
-def _within(reading: Reading, path: str, value: int, minimum: int, maximum: int) -> None:
+def _within(reading: Validator, path: str, value: int, minimum: int, maximum: int) -> None:
     if not minimum <= value <= maximum:
-        reading.refuse(path, "is out of range", f"Write a number from {minimum:,} to {maximum:,}.")
+        reading.add_error(path, "is out of range", f"Write a number from {minimum:,} to {maximum:,}.")
 
 
 def _held(source: DeadLetterSource) -> DeadLetterSource:
     """Return the source, locked after its integration."""
-    owner = locks.integration(source.integration_id)
+    owner = locks.lock_integration(source.integration_id)
     found = DeadLetterSource.objects.select_for_update(no_key=True, of=("self",)).select_related("broker__environment")
     held = found.get(pk=source.pk)
     held.integration = owner

@@ -4,8 +4,8 @@ from typing import Any
 
 from django.db.models import Exists, OuterRef
 
-from registry.models import DeadLetterSource, IndexedParty, Membership, Person, counted
-from registry.models.letters import open_since, undecided
+from registry.models import DeadLetterSource, IndexedParty, Membership, Person, count_capped
+from registry.models.letters import select_open_since, select_undecided
 
 MAX_LOOKED_AT = 200
 COUNTED_UP_TO = 1_000
@@ -26,7 +26,7 @@ def longest(by: Person, *, limit: int) -> list[Any]:
     teams = Membership.objects.filter(person=by).values("team__slug")
     parties = IndexedParty.objects.filter(revision=OuterRef("integration__in_force"), team_slug__in=teams)
     found = DeadLetterSource.objects.select_related("integration", "broker__environment").filter(pk__in=keys)
-    burning: Any = found.annotate(since=open_since(), is_mine=Exists(parties)).filter(since__isnull=False)
-    burning = burning.annotate(opened=counted(undecided("source"), up_to=COUNTED_UP_TO))
+    burning: Any = found.annotate(since=select_open_since(), is_mine=Exists(parties)).filter(since__isnull=False)
+    burning = burning.annotate(opened=count_capped(select_undecided("source"), up_to=COUNTED_UP_TO))
     burning = burning.defer("sealed_key", "integration__search_text")
     return list(burning.order_by("-is_mine", "since", "pk")[:limit])

@@ -10,7 +10,7 @@ from django.utils import timezone
 from registry.demo import files
 from registry.models import Environment, Integration, Person, Release, System
 from registry.services.live import instances, overrides, releases, schedules
-from registry.services.live.instances import Breaker, Counters, Refused, Reported
+from registry.services.live.instances import Breaker, Counters, IntegrationReport, Refusal
 
 
 def go_live(people: dict[str, Person]) -> None:
@@ -59,7 +59,7 @@ def report(told: dict[str, Any]) -> None:
             slug, contract = traffic["integration"], traffic["contract"]
             started_at = now - timedelta(minutes=60)
             for ago, counters in _hour(traffic):
-                counted = Reported(release=said[slug].release, counters={contract: counters})
+                counted = IntegrationReport(release=said[slug].release, counters={contract: counters})
                 then = now - timedelta(minutes=ago)
                 instances.report(**asked, started_at=started_at, integrations={slug: counted}, now=then)
                 breakers = {contract: Breaker("half_open", now - timedelta(minutes=2))}
@@ -69,14 +69,14 @@ def report(told: dict[str, Any]) -> None:
         instances.report(**asked, started_at=started_at, integrations=said, now=at)
 
 
-def _said(slug: str, environment: str, about: dict[str, Any]) -> Reported:
+def _said(slug: str, environment: str, about: dict[str, Any]) -> IntegrationReport:
     """Return the report of an instance: the current release, the one `behind` releases before it, or none."""
     if about.get("release") == "none":
-        return Reported()
+        return IntegrationReport()
     found = Release.objects.filter(integration__slug=slug, environment__slug=environment).order_by("-number")
     obeyed, newest = found[about.get("behind", 0)], found[0]
-    refused = Refused(newest.number, about["refused"]) if "refused" in about else None
-    return Reported(obeyed.number, obeyed.content_hash, obeyed.released_at, refused)
+    refused = Refusal(newest.number, about["refused"]) if "refused" in about else None
+    return IntegrationReport(obeyed.number, obeyed.content_hash, obeyed.released_at, refused)
 
 
 def _hour(traffic: dict[str, Any]) -> Iterator[tuple[int, Counters]]:

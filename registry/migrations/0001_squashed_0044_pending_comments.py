@@ -1190,7 +1190,7 @@ def made_by_sql() -> list[Any]:
                 ("justifications", models.JSONField(default=dict)),
                 ("changed_fields", models.PositiveIntegerField(null=True)),
                 ("is_breaking", models.BooleanField(null=True)),
-                ("requirement", models.JSONField(default=registry.models.reviews.all_five)),
+                ("requirement", models.JSONField(default=registry.models.reviews.build_default_requirement)),
                 (
                     "state",
                     models.CharField(

@@ -153,7 +153,7 @@ class Migration(migrations.Migration):
         migrations.AddField(
             model_name="review",
             name="requirement",
-            field=models.JSONField(default=registry.models.reviews.all_five),
+            field=models.JSONField(default=registry.models.reviews.build_default_requirement),
         ),
         migrations.AddField(
             model_name="signoff",

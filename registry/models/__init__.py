@@ -27,8 +27,8 @@ from .marks import DatabaseMark
 from .notices import Delivery, DeliveryAttempt, Notice, Nudge, Webhook
 from .outbox import OutboxMessage
 from .overrides import Override
-from .pages import Page, counted, keyset, keyset_sought, keyset_values
-from .people import Membership, Person, Team, granted
+from .pages import Page, count_capped, paginate, paginate_search, paginate_values
+from .people import Membership, Person, Team, filter_by_permission
 from .redrives import RedriveAttempt, RedriveItem, RedriveJob
 from .releases import Release, ReleaseCounter
 from .reviews import ALL_FIVE, MEANINGS, ROLE_SECTIONS, SIDES, Review, Role, SignOff
@@ -46,7 +46,7 @@ from .threads import Comment, PendingComment, Thread, ViewedSection, Visit
 from .tokens import Token
 from .traffic_snapshots import TrafficSnapshot
 from .uploads import Upload
-from .versions import Version, find_version, version_of
+from .versions import Version, find_version, to_version
 
 __all__ = [
     "ALL_FIVE",
@@ -139,11 +139,11 @@ __all__ = [
     "ViewedSection",
     "Visit",
     "Webhook",
-    "counted",
+    "count_capped",
+    "filter_by_permission",
     "find_version",
-    "granted",
-    "keyset",
-    "keyset_sought",
-    "keyset_values",
-    "version_of",
+    "paginate",
+    "paginate_search",
+    "paginate_values",
+    "to_version",
 ]

@@ -10,12 +10,12 @@ from django.utils import timezone
 from .catalog import Environment
 from .integrations import Integration
 
-KEPT = timedelta(days=90)
+RETENTION = timedelta(days=90)
 REPEATED_WITHIN = timedelta(hours=24)
 """Alertmanager repeats alerts that are still firing, by default every four hours."""
 
 
-def _is_firing() -> Q:
+def _build_firing_condition() -> Q:
     """The condition for alerts that are not resolved. Those that were not repeated for a day count as resolved."""
     return Q(ended_at__isnull=True, seen_at__gte=timezone.now() - REPEATED_WITHIN)
 
@@ -25,19 +25,19 @@ class AlertQuerySet(models.QuerySet["Alert"]):
 
     def firing(self) -> Self:
         """Select alerts that are not resolved."""
-        return self.filter(_is_firing())
+        return self.filter(_build_firing_condition())
 
     def ended(self) -> Self:
         """Select alerts that are resolved, or no longer repeated."""
-        return self.exclude(_is_firing())
+        return self.exclude(_build_firing_condition())
 
     def with_state(self) -> Self:
         """Add `is_firing` to each alert."""
-        return self.annotate(is_firing=ExpressionWrapper(_is_firing(), output_field=models.BooleanField()))
+        return self.annotate(is_firing=ExpressionWrapper(_build_firing_condition(), output_field=models.BooleanField()))
 
     def outdated(self, at: datetime) -> Self:
         """Select alerts that are old enough to be deleted."""
-        return self.filter(seen_at__lt=at - KEPT)
+        return self.filter(seen_at__lt=at - RETENTION)
 
 
 class Alert(models.Model):

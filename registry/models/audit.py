@@ -21,27 +21,27 @@ class EventQuerySet(models.QuerySet["Event"]):
         self, *, chain: str = "", kind: str = "", actor: str = "", subject: str = "", request: str = ""
     ) -> "EventQuerySet":
         """Select events that match all filters, the latest first. The kind `review` also matches `review.signed`."""
-        found = self.all()
+        events = self.all()
         if chain:
-            found = found.filter(chain=chain)
+            events = events.filter(chain=chain)
         if kind:
-            found = found.filter(kind__startswith=kind)
+            events = events.filter(kind__startswith=kind)
         if actor:
-            found = found.filter(actor__username=actor)
+            events = events.filter(actor__username=actor)
         if subject:
-            found = found.filter(subject__startswith=subject)
+            events = events.filter(subject__startswith=subject)
         if request:
-            found = found.filter(request_id=request)
-        return found.order_by("-id")
+            events = events.filter(request_id=request)
+        return events.order_by("-id")
 
-    def folded(self) -> "EventQuerySet":
+    def collapse_saves(self) -> "EventQuerySet":
         """Combine consecutive saves by one user: select the last one, with the number of `saves` it represents."""
         chain, alike = OuterRef("chain"), {"actor": OuterRef("actor"), "subject": OuterRef("subject")}
         following = Event.objects.filter(chain=chain, sequence=OuterRef("sequence") + 1, kind=SAVED, **alike)
         others = Event.objects.filter(chain=chain, sequence__lt=OuterRef("sequence")).exclude(kind=SAVED, **alike)
         archived = ChainCheckpoint.objects.filter(chain=chain)
         before = Coalesce(
-            *(Subquery(each.order_by("-sequence").values("sequence")[:1]) for each in (others, archived)), 0
+            *(Subquery(queryset.order_by("-sequence").values("sequence")[:1]) for queryset in (others, archived)), 0
         )
         saves = Case(When(kind=SAVED, then=F("sequence") - before), default=1, output_field=models.BigIntegerField())
         return self.exclude(Q(kind=SAVED) & Exists(following)).annotate(saves=saves)

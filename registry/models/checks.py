@@ -6,10 +6,10 @@ SHA256 = r"^[0-9a-f]{64}$"
 SLUG = r"^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$"
 
 
-def both_or_neither(one: str, other: str) -> Q:
+def both_or_neither(first: str, second: str) -> Q:
     """Two nullable fields are either both set or both null."""
-    return Q(**{f"{one}__isnull": True, f"{other}__isnull": True}) | Q(
-        **{f"{one}__isnull": False, f"{other}__isnull": False}
+    return Q(**{f"{first}__isnull": True, f"{second}__isnull": True}) | Q(
+        **{f"{first}__isnull": False, f"{second}__isnull": False}
     )
 
 

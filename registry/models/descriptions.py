@@ -14,7 +14,7 @@ from .revisions import Revision
 class DescriptionQuerySet(models.QuerySet["Description"]):
     """Queries for descriptions."""
 
-    def of(self, revision: Revision) -> Self:
+    def for_revision(self, revision: Revision) -> Self:
         """Select the descriptions of a version without their content: its own, and those that it inherits."""
         earlier = Description.objects.filter(integration=revision.integration_id, revision__number__lte=revision.number)
         newest = earlier.order_by("name", "-revision__number").distinct("name").values("pk")

@@ -12,14 +12,14 @@ from .people import Person
 from .reviews import Review, SignOff
 from .revisions import Contribution, Revision
 from .sources import DeadLetterSource
-from .sql import Sql, condition
+from .sql import Sql, build_condition
 from .threads import Thread, Visit
 
 _OF_INTEGRATION = {"name": F("integration__name"), "slug": F("integration__slug")}
 _REQUIRED_SIGNATURES = "SELECT sum(value::integer) FROM jsonb_each_text({} -> 'minimums')"
 
 
-def present(person: Person) -> Any:
+def check_presence(person: Person) -> Any:
     """Return whether the user has threads and visits, and whether there are any dead letters and integrations.
 
     This is much cheaper than building and planning queries that find nothing.
@@ -36,7 +36,7 @@ def present(person: Person) -> Any:
     return row.values_list("has_threads", "has_visits", "has_dead_letters", "has_integrations", named=True).get()
 
 
-def drafts(person: Person, *, limit: int) -> list[Any]:
+def list_drafts(person: Person, *, limit: int) -> list[Any]:
     """Return the drafts that the user created or edited, the latest first."""
     all_drafts = Revision.objects.filter(state=Revision.State.DRAFT).order_by().values("pk")
     edited = all_drafts.filter(_is_among("pk", Contribution.objects.filter(person=person).values("revision")))
@@ -49,7 +49,7 @@ def drafts(person: Person, *, limit: int) -> list[Any]:
     return _load(integrations, limit, "name", "slug", "purpose", "updated_at", "version", "last_review")
 
 
-def submitted(person: Person, *, limit: int) -> list[Any]:
+def list_submitted(person: Person, *, limit: int) -> list[Any]:
     """Return the open reviews that the user requested, the oldest first."""
     signatures = SignOff.objects.filter(review=OuterRef("pk"), voided_at=None).order_by().values("pk")
     reviews = Review.objects.open().filter(submitted_by=person).order_by("submitted_at", "id")
@@ -61,20 +61,20 @@ def submitted(person: Person, *, limit: int) -> list[Any]:
     return _load(reviews, limit, "name", "slug", "version", "due_at", "signed", "required")
 
 
-def recently_approved(*, limit: int) -> list[Any]:
+def list_recently_approved(*, limit: int) -> list[Any]:
     reviews = Review.objects.filter(state=Review.State.APPROVED).order_by("-ended_at", "-id")
     reviews = reviews.annotate(**_OF_INTEGRATION, approved_version=_format_version("revision"))
     return _load(reviews, limit, "name", "slug", "approved_version")
 
 
-def active_overrides(*, limit: int) -> list[Any]:
+def list_active_overrides(*, limit: int) -> list[Any]:
     overrides = Override.objects.filter(ended_at=None).order_by("expires_at").annotate(**_OF_INTEGRATION)
     return _load(overrides, limit, "id", "name", "slug", "expires_at", "environment__name")
 
 
 def _is_among(field: str, ids: QuerySet[Any]) -> Q:
     """Unlike `IN`, this makes PostgreSQL start with the few ids instead of reading a large table in order."""
-    return condition("{} = ANY({})", field, ArraySubquery(ids))
+    return build_condition("{} = ANY({})", field, ArraySubquery(ids))
 
 
 def _format_version(revision: str) -> Concat:

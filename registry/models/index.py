@@ -43,14 +43,14 @@ class IndexQuerySet(models.QuerySet[Any]):
 
     def standing(self) -> Self:
         """Select the rows of each integration's newest version and of the version in force."""
-        return self.filter(Exists(_owners()))
+        return self.filter(Exists(_select_owners()))
 
-    def living(self) -> Self:
+    def not_retired(self) -> Self:
         """Like `standing`, without retired integrations."""
-        return self.filter(Exists(_owners().exclude(state=Integration.State.RETIRED)))
+        return self.filter(Exists(_select_owners().exclude(state=Integration.State.RETIRED)))
 
 
-def _owners() -> IntegrationQuerySet:
+def _select_owners() -> IntegrationQuerySet:
     """Select integrations whose newest version, or version in force, is that of the outer row."""
     return Integration.objects.filter(Q(current=OuterRef("revision")) | Q(in_force=OuterRef("revision")))
 
@@ -193,7 +193,8 @@ class IndexedFinding(models.Model):
         constraints = (
             models.UniqueConstraint(fields=("revision", "code", "severity"), name="indexed_finding_once"),
             models.CheckConstraint(
-                condition=Q(severity__in=[str(each) for each in Severity]), name="indexed_finding_severity_known"
+                condition=Q(severity__in=[str(severity) for severity in Severity]),
+                name="indexed_finding_severity_known",
             ),
         )
         indexes = (models.Index(fields=("code", "revision"), name="indexed_finding_by_code"),)

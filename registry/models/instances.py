@@ -9,15 +9,15 @@ from django.db import models
 from django.db.models import Q
 
 from .catalog import Environment, System
-from .integrations import HEARD_OF_WITHIN, Integration
+from .integrations import REPORTING_WINDOW, Integration
 
 REPORT_EVERY_SECONDS: int = settings.REPORT_EVERY_SECONDS
-SILENT_AFTER = HEARD_OF_WITHIN
+SILENT_AFTER = REPORTING_WINDOW
 """After three missed reports, the state of an instance is considered unknown."""
-KEPT_SILENT = timedelta(hours=24)
+SILENT_RETENTION = timedelta(hours=24)
 """How long instances that stopped reporting remain visible."""
-TRAFFIC_KEPT = timedelta(hours=2)
-COUNTED = ("calls", "failures", "retries", "rejected", "timeouts")
+TRAFFIC_RETENTION = timedelta(hours=2)
+COUNTERS = ("calls", "failures", "retries", "rejected", "timeouts")
 ATTEMPT_COUNTERS = {"attempts": "calls", "failed_attempts": "failures"}
 """The counters of attempts, each with the counter of calls that stands in for it if a report has none."""
 
@@ -28,9 +28,9 @@ LATENCY_BUCKETS_MS = (5, 10, 25, 50, 100, 250, 500, 1_000, 2_500, 5_000, 10_000,
 class InstanceQuerySet(models.QuerySet["Instance"]):
     """Queries for instances."""
 
-    def gone(self, at: datetime) -> Self:
+    def past_retention(self, at: datetime) -> Self:
         """Select instances that stopped reporting long enough ago to be deleted."""
-        return self.filter(seen_at__lt=at - KEPT_SILENT)
+        return self.filter(seen_at__lt=at - SILENT_RETENTION)
 
 
 class Instance(models.Model):

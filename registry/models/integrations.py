@@ -21,7 +21,7 @@ NOBODY = "~nobody"
 """Filter value for integrations without an owner. Usernames can't contain a tilde."""
 ME = "~me"
 """Filter value for the current user's integrations, so that a URL can be shared."""
-HEARD_OF_WITHIN = timedelta(seconds=3 * settings.REPORT_EVERY_SECONDS)
+REPORTING_WINDOW = timedelta(seconds=3 * settings.REPORT_EVERY_SECONDS)
 """After three missed reports, an instance counts as silent."""
 DOCUMENTS = ("current__document", "in_force__document")
 
@@ -44,7 +44,7 @@ _PARTY_SYSTEMS = """ARRAY(
     WHERE party.revision_id = {} AND system_slug <> '' ORDER BY id)"""
 
 
-def rows(model: str) -> Any:
+def get_manager(model: str) -> Any:
     """Return the default manager of a model that refers to integrations, without a circular import."""
     return apps.get_model("registry", model)._default_manager
 
@@ -74,25 +74,29 @@ class IntegrationQuerySet(models.QuerySet["Integration"]):
         `role` limits `team` and `system` to parties with this role. `owner` is a username or NOBODY. `findings` is a
         severity or "none", and `finding` the code of a rule.
         """
-        found = self.select_related("current", "in_force", "owner").defer(*DOCUMENTS)
-        asked = {"state": state, "current__state": revision_state, "type": type, "criticality": criticality}
-        found = found.filter(**{field: value for field, value in asked.items() if value})
+        integrations = self.select_related("current", "in_force", "owner").defer(*DOCUMENTS)
+        filters = {"state": state, "current__state": revision_state, "type": type, "criticality": criticality}
+        integrations = integrations.filter(**{field: value for field, value in filters.items() if value})
         side = {"role": role} if role else {}
         if team:
-            found = found.with_party(team_slug=team, **side)
+            integrations = integrations.with_party(team_slug=team, **side)
         if system:
-            found = found.with_party(system_slug=system, **side)
+            integrations = integrations.with_party(system_slug=system, **side)
         if tag:
-            found = found.tagged(tag)
+            integrations = integrations.with_tag(tag)
         if owner:
-            found = found.filter(owner__isnull=True) if owner == NOBODY else found.filter(owner__username=owner)
+            integrations = (
+                integrations.filter(owner__isnull=True)
+                if owner == NOBODY
+                else integrations.filter(owner__username=owner)
+            )
         if finding:
-            found = found.with_finding(finding)
-        return found.found_to_have(findings).mentioning(search)
+            integrations = integrations.with_finding(finding)
+        return integrations.with_findings_level(findings).mentioning(search)
 
     def with_party(self, **party: str) -> Self:
         """Select integrations whose newest version has such a party."""
-        return self.filter(Exists(rows("IndexedParty").filter(revision=OuterRef("current"), **party)))
+        return self.filter(Exists(get_manager("IndexedParty").filter(revision=OuterRef("current"), **party)))
 
     def with_tags(self) -> Self:
         """Add `tag_slugs`, in the same query."""
@@ -106,21 +110,21 @@ class IntegrationQuerySet(models.QuerySet["Integration"]):
         """Add `served`, the release in each environment, and `reporting`, the number of active instances."""
         return self.annotate(
             served=Sql(_SERVED, "pk", output_field=ArrayField(models.JSONField())),
-            reporting=Sql(_REPORTING, "pk", timezone.now() - HEARD_OF_WITHIN, output_field=models.IntegerField()),
+            reporting=Sql(_REPORTING, "pk", timezone.now() - REPORTING_WINDOW, output_field=models.IntegerField()),
         )
 
     def with_sides(self) -> Self:
         """Add the systems of the newest version as `consumers` and `providers`, and the `teams` that sign."""
-        parties = rows("IndexedParty").filter(revision=OuterRef("current")).order_by()
+        parties = get_manager("IndexedParty").filter(revision=OuterRef("current")).order_by()
 
-        def named(column: str, **party: str) -> ArraySubquery:
-            found = parties.filter(**party).exclude(**{column: ""}).values(column).distinct()
-            return ArraySubquery(found.order_by(column))
+        def build_subquery(column: str, **party: str) -> ArraySubquery:
+            column_values = parties.filter(**party).exclude(**{column: ""}).values(column).distinct()
+            return ArraySubquery(column_values.order_by(column))
 
         return self.annotate(
-            consumers=named("system_slug", role="consumer"),
-            providers=named("system_slug", role="provider"),
-            teams=named("team_slug"),
+            consumers=build_subquery("system_slug", role="consumer"),
+            providers=build_subquery("system_slug", role="provider"),
+            teams=build_subquery("team_slug"),
         )
 
     def with_party_systems(self) -> Self:
@@ -128,34 +132,36 @@ class IntegrationQuerySet(models.QuerySet["Integration"]):
         pairs = ArrayField(ArrayField(models.CharField()))
         return self.annotate(party_systems=Sql(_PARTY_SYSTEMS, "current", output_field=pairs))
 
-    def tagged(self, slug: str) -> Self:
-        tag = Subquery(rows("Tag").filter(slug=slug).values("pk"))
-        return self.filter(Exists(rows("Tagging").filter(integration=OuterRef("pk"), tag=tag)))
+    def with_tag(self, slug: str) -> Self:
+        tag = Subquery(get_manager("Tag").filter(slug=slug).values("pk"))
+        return self.filter(Exists(get_manager("Tagging").filter(integration=OuterRef("pk"), tag=tag)))
 
     def with_finding(self, code: str) -> Self:
         """Select integrations whose newest version had a finding of this rule at the last check."""
-        return self.filter(Exists(rows("IndexedFinding").filter(revision=OuterRef("current"), code=code)))
+        return self.filter(Exists(get_manager("IndexedFinding").filter(revision=OuterRef("current"), code=code)))
 
-    def found_to_have(self, findings: str) -> Self:
+    def with_findings_level(self, findings: str) -> Self:
         """Select integrations whose newest version has errors, warnings, or "none" of either. Unknown values match
         nothing.
         """
         if not findings:
             return self
-        asked = {"error": Q(errors__gt=0), "warning": Q(warnings__gt=0), "none": Q(findings_rank=0)}
-        return self.filter(asked[findings]) if findings in asked else self.none()
+        conditions = {"error": Q(errors__gt=0), "warning": Q(warnings__gt=0), "none": Q(findings_rank=0)}
+        return self.filter(conditions[findings]) if findings in conditions else self.none()
 
     def mentioning(self, words: str) -> Self:
         """Select integrations whose name, purpose, systems, contracts, events or topics contain every word."""
-        asked = Q()
+        condition = Q()
         for word in words.replace("\x00", "").lower().split()[:8]:
-            asked &= Q(search_text__contains=word)
-        return self.filter(asked)
+            condition &= Q(search_text__contains=word)
+        return self.filter(condition)
 
     def awaiting_retirement(self, person: Person) -> Self:
         """Select integrations that another user asked to retire, the oldest request first."""
-        asked = self.filter(retirement_requested_at__isnull=False).exclude(retirement_requested_by=person)
-        return asked.select_related("retirement_requested_by").defer("search_text").order_by("retirement_requested_at")
+        requested = self.filter(retirement_requested_at__isnull=False).exclude(retirement_requested_by=person)
+        return (
+            requested.select_related("retirement_requested_by").defer("search_text").order_by("retirement_requested_at")
+        )
 
 
 class Integration(models.Model):

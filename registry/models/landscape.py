@@ -20,7 +20,15 @@ from .integrations import Integration
 from .people import Team
 from .releases import Release
 
-__all__ = ["MAX_COUNTED", "MAX_NEAR", "Wanted", "agreements", "agreements_near", "catalogued", "uses_between_teams"]
+__all__ = [
+    "MAX_COUNTED",
+    "MAX_NEAR",
+    "MapFilters",
+    "count_uses_between_teams",
+    "list_agreements",
+    "list_agreements_near",
+    "list_catalog_systems",
+]
 
 MAX_NEAR = 400
 """The maximum number of integrations shown around one system, the nearest first."""
@@ -32,7 +40,7 @@ MAX_USES = 60
 
 
 @dataclass(frozen=True, slots=True)
-class Wanted:
+class MapFilters:
     """The filters of the map; "" means no filter. Retired integrations are only included on request."""
 
     team: str = ""
@@ -43,81 +51,87 @@ class Wanted:
 
     def integrations(self) -> QuerySet[Any]:
         """Select the matching integrations, with the id of the version that is `shown`."""
-        found = Integration.objects.annotate(shown=Coalesce("in_force", "current"))
-        found = found.filter(state=self.state) if self.state else found.exclude(state=Integration.State.RETIRED)
-        asked = {"criticality": self.criticality, "type": self.type}
-        found = found.filter(**{field: value for field, value in asked.items() if value})
+        integrations = Integration.objects.annotate(shown=Coalesce("in_force", "current"))
+        integrations = (
+            integrations.filter(state=self.state)
+            if self.state
+            else integrations.exclude(state=Integration.State.RETIRED)
+        )
+        filters = {"criticality": self.criticality, "type": self.type}
+        integrations = integrations.filter(**{field: value for field, value in filters.items() if value})
         if self.team:
             party = IndexedParty.objects.filter(revision=OuterRef("shown"), team_slug=self.team)
-            found = found.filter(Exists(party))
+            integrations = integrations.filter(Exists(party))
         if self.environment:
             served = Release.objects.filter(integration=OuterRef("pk"), environment__slug=self.environment)
-            found = found.filter(Exists(served))
-        return found
+            integrations = integrations.filter(Exists(served))
+        return integrations
 
 
-def agreements(wanted: Wanted, limit: int) -> list[Agreement]:
+def list_agreements(filters: MapFilters, limit: int) -> list[Agreement]:
     """Return the matching integrations with their items, the most critical first, or [] if more than `limit`."""
-    found = wanted.integrations().order_by("-criticality_rank", "id")
-    return _filled(found.values_list(*COLUMNS)[: limit + 1], limit)
+    integrations = filters.integrations().order_by("-criticality_rank", "id")
+    return _build_agreements(integrations.values_list(*COLUMNS)[: limit + 1], limit)
 
 
-def agreements_near(system: str, wanted: Wanted) -> tuple[list[Agreement], bool]:
+def list_agreements_near(system: str, filters: MapFilters) -> tuple[list[Agreement], bool]:
     """Return the integrations that show which systems depend on this one, and on which systems it depends. Also return
     whether these are all.
 
     Follows the dependent systems step by step, with one statement per step.
     """
-    own = IndexedParty.objects.compared().filter(system_slug=system).order_by("id").values_list("revision", flat=True)
-    revisions = dict.fromkeys(own[:MAX_NEAR])
-    known, edge = {system}, {system}
+    system_revisions = (
+        IndexedParty.objects.compared().filter(system_slug=system).order_by("id").values_list("revision", flat=True)
+    )
+    revisions = dict.fromkeys(system_revisions[:MAX_NEAR])
+    visited, frontier = {system}, {system}
     for _ in range(MAX_WALK_LENGTH):
-        found = _needing(edge)
-        edge = {needy for needy, _ in found} - known
-        known |= edge
-        revisions |= dict.fromkeys(revision for _, revision in found)
-        if not edge or len(revisions) > MAX_NEAR:
+        dependents = _find_dependents(frontier)
+        frontier = {dependent for dependent, _ in dependents} - visited
+        visited |= frontier
+        revisions |= dict.fromkeys(revision for _, revision in dependents)
+        if not frontier or len(revisions) > MAX_NEAR:
             break
     near = list(revisions)[:MAX_NEAR]
-    rows = wanted.integrations().filter(shown__in=near).order_by("id").values_list(*COLUMNS)
-    return _filled(rows, MAX_NEAR), not edge and len(revisions) <= MAX_NEAR
+    rows = filters.integrations().filter(shown__in=near).order_by("id").values_list(*COLUMNS)
+    return _build_agreements(rows, MAX_NEAR), not frontier and len(revisions) <= MAX_NEAR
 
 
-def _needing(systems: set[str]) -> list[tuple[str, int]]:
+def _find_dependents(systems: set[str]) -> list[tuple[str, int]]:
     """Return the systems that depend on one of these, through calls, events, or topics of records without events.
 
     Each comes with a version that says so.
     """
     calls = IndexedContract.objects.compared().filter(provider_slug__in=systems).exclude(consumer_slug="")
     events = IndexedEvent.objects.compared().filter(publisher_slug__in=systems)
-    told = Exists(IndexedEvent.objects.filter(revision=OuterRef("revision")))
-    topics = IndexedTopic.objects.compared().filter(~told, producer__in=systems)
+    has_events = Exists(IndexedEvent.objects.filter(revision=OuterRef("revision")))
+    topics = IndexedTopic.objects.compared().filter(~has_events, producer__in=systems)
     readers = topics.filter(revision__indexed_parties__role="consumer").exclude(
         revision__indexed_parties__system_slug=""
     )
-    found = calls.values_list("consumer_slug", "revision").union(
+    dependents = calls.values_list("consumer_slug", "revision").union(
         events.values_list(Func("consumer_slugs", function="unnest"), "revision"),
         readers.values_list("revision__indexed_parties__system_slug", "revision"),
     )
-    return list(found.order_by("revision", "consumer_slug")[: 2 * MAX_NEAR])
+    return list(dependents.order_by("revision", "consumer_slug")[: 2 * MAX_NEAR])
 
 
-def catalogued(slugs: Iterable[str]) -> list[System]:
+def list_catalog_systems(slugs: Iterable[str]) -> list[System]:
     """Return the catalog entries of these systems."""
     rows = catalog.System.objects.filter(slug__in=list(slugs)).order_by("slug")
-    named = rows.values_list("slug", "name", "team__slug", "team__name")
-    return [System(slug, name, team or "", team_name or "") for slug, name, team, team_name in named]
+    system_rows = rows.values_list("slug", "name", "team__slug", "team__name")
+    return [System(slug, name, team or "", team_name or "") for slug, name, team, team_name in system_rows]
 
 
-def uses_between_teams(wanted: Wanted) -> tuple[list[tuple[str, str, int]], dict[str, str]]:
+def count_uses_between_teams(filters: MapFilters) -> tuple[list[tuple[str, str, int]], dict[str, str]]:
     """Count how many contracts and events of each team's systems are used by other teams. Also return the names of the
     teams.
     """
-    sql, asked = wanted.integrations().order_by().values("shown").query.sql_with_params()
-    counted, uses = MAX_COUNTED, MAX_USES
+    sql, params = filters.integrations().order_by().values("shown").query.sql_with_params()
+    max_counted, max_uses = MAX_COUNTED, MAX_USES
     with connection.cursor() as cursor:
-        cursor.execute(_USES.format(wanted=sql), [*asked, counted, *asked, counted, uses])
-        rows = [(str(one), str(other), int(count)) for one, other, count in cursor.fetchall()]
+        cursor.execute(_USES.format(wanted=sql), [*params, max_counted, *params, max_counted, max_uses])
+        rows = [(str(user_team), str(used_team), int(count)) for user_team, used_team, count in cursor.fetchall()]
     slugs = {slug for row in rows for slug in row[:2]}
     return rows, dict(Team.objects.filter(slug__in=slugs).values_list("slug", "name"))
 
@@ -125,32 +139,34 @@ def uses_between_teams(wanted: Wanted) -> tuple[list[tuple[str, str, int]], dict
 COLUMNS = ("slug", "name", "state", "criticality", "shown")
 
 
-def _filled(found: Iterable[Any], limit: int) -> list[Agreement]:
-    rows = list(found)
+def _build_agreements(integration_rows: Iterable[Any], limit: int) -> list[Agreement]:
+    rows = list(integration_rows)
     if len(rows) > limit:
         return []
-    named = _named([revision for *_, revision in rows])
+    parts = _load_parts([revision for *_, revision in rows])
     return [
-        Agreement(slug, name, state, criticality, **{field: tuple(named[field][revision]) for field in named})
+        Agreement(slug, name, state, criticality, **{field: tuple(parts[field][revision]) for field in parts})
         for slug, name, state, criticality, revision in rows
     ]
 
 
-def _named(revisions: list[int]) -> dict[str, dict[int, list[Any]]]:
+def _load_parts(revisions: list[int]) -> dict[str, dict[int, list[Any]]]:
     """Return the parties, contracts, topics and events of these versions, by version."""
-    asked: tuple[tuple[str, Any, Any, tuple[str, ...]], ...] = (
+    tables: tuple[tuple[str, Any, Any, tuple[str, ...]], ...] = (
         ("parties", IndexedParty, Party, ("role", "system_slug", "team_slug")),
         ("contracts", IndexedContract, Contract, ("protocol", "consumer_slug", "provider_slug")),
         ("topics", IndexedTopic, Topic, ("name", "broker", "producer", "dead_letter")),
         ("events", IndexedEvent, Event, ("name", "publisher_slug", "consumer_slugs")),
     )
-    found: dict[str, dict[int, list[Any]]] = {}
-    for field, model, made, columns in asked:
-        found[field] = defaultdict(list)
+    parts: dict[str, dict[int, list[Any]]] = {}
+    for field, model, part_class, columns in tables:
+        parts[field] = defaultdict(list)
         rows = model.objects.filter(revision__in=revisions).order_by("id").values_list("revision", *columns)
         for revision, *values in rows:
-            found[field][revision].append(made(*(tuple(each) if isinstance(each, list) else each for each in values)))
-    return found
+            parts[field][revision].append(
+                part_class(*(tuple(cell) if isinstance(cell, list) else cell for cell in values))
+            )
+    return parts
 
 
 _USES = """

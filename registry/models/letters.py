@@ -56,7 +56,7 @@ class GroupHour(models.Model):
 
 
 _LINE = Value("\n")
-SAID = Concat(
+SEARCH_TEXT = Concat(
     "error_class",
     _LINE,
     "reason",
@@ -79,7 +79,7 @@ class DeadLetterQuerySet(models.QuerySet["DeadLetter"]):
     def of_state(self, *states: str) -> Self:
         return self.filter(state__in=states)
 
-    def lying(
+    def matching(
         self,
         *,
         ordering_key: str = "",
@@ -93,13 +93,13 @@ class DeadLetterQuerySet(models.QuerySet["DeadLetter"]):
 
         `assignee` is a username. For NOBODY see `Selector`, because the index doesn't contain unassigned messages.
         """
-        asked = {"ordering_key": ordering_key, "wire_id": wire_id}
-        found = self.filter(**{name: value for name, value in asked.items() if value})
+        filters = {"ordering_key": ordering_key, "wire_id": wire_id}
+        letters = self.filter(**{name: value for name, value in filters.items() if value})
         if assignee and assignee != NOBODY:
-            found = found.filter(assignee=Person.objects.filter(username=assignee).values("pk")[:1])
+            letters = letters.filter(assignee=Person.objects.filter(username=assignee).values("pk")[:1])
         if since:
-            found = found.filter(died_at__gte=since)
-        return found.filter(died_at__lte=until) if until else found
+            letters = letters.filter(died_at__gte=since)
+        return letters.filter(died_at__lte=until) if until else letters
 
 
 class DeadLetter(models.Model):
@@ -244,16 +244,16 @@ UNDECIDED = (DeadLetter.State.OPEN, DeadLetter.State.UNCERTAIN)
 """The states of messages that still need a decision."""
 
 
-def undecided(of: str) -> models.QuerySet[Any]:
+def select_undecided(outer_field: str) -> models.QuerySet[Any]:
     """Select messages that need a decision, for a source or group in an outer query."""
-    return DeadLetter.objects.filter(**{of: OuterRef("pk")}, state__in=UNDECIDED).order_by().values("pk")
+    return DeadLetter.objects.filter(**{outer_field: OuterRef("pk")}, state__in=UNDECIDED).order_by().values("pk")
 
 
-def open_since() -> Least:
+def select_open_since() -> Least:
     """Return when the oldest message without a decision failed, for a source in an outer query."""
     of_source = DeadLetter.objects.filter(source=OuterRef("pk")).order_by("died_at", "id").values("died_at")
     # One subquery per state, so that each reads only the first entry of an index.
-    return Least(*(Subquery(of_source.filter(state=each)[:1]) for each in UNDECIDED))
+    return Least(*(Subquery(of_source.filter(state=state)[:1]) for state in UNDECIDED))
 
 
 class LetterWords(models.Model):

@@ -21,7 +21,7 @@ ORDER BY owner_id <> %(person)s, name, saved.id
 """  # noqa: S608 - made of constants
 
 
-def view_tabs(person: Person, page: str) -> list[Any]:
+def list_view_tabs(person: Person, page: str) -> list[Any]:
     """Return what the head of a list shows of the views that are `open_to` the user."""
     return select(_TABS, person=person.pk, page=page)
 
@@ -31,9 +31,9 @@ class SavedViewQuerySet(models.QuerySet["SavedView"]):
 
     def open_to(self, person: Person, page: str) -> "SavedViewQuerySet":
         """Select the views of a list that the user can use: their own, then shared ones."""
-        mine = models.Case(models.When(owner=person, then=0), default=1)
-        found = self.filter(Q(owner=person) | Q(is_shared=True), page=page).select_related("owner")
-        return found.order_by(mine, "name", "id")
+        own_first = models.Case(models.When(owner=person, then=0), default=1)
+        views = self.filter(Q(owner=person) | Q(is_shared=True), page=page).select_related("owner")
+        return views.order_by(own_first, "name", "id")
 
 
 class SavedView(models.Model):

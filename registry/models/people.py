@@ -25,17 +25,17 @@ _GRANTED = """
 """
 
 
-def display_name(field: str) -> Sql:
+def select_display_name(field: str) -> Sql:
     """Select the name of the user that a field refers to, without loading the user."""
     sql = f"SELECT {NAME_SQL} FROM registry_person named WHERE named.id = {{}}"  # noqa: S608 - made of constants
     return Sql(sql, field, output_field=models.CharField())
 
 
-def granted(codename: str) -> Q:
+def filter_by_permission(codename: str) -> Q:
     """Select users with this permission of the registry, granted directly or through a group. May return duplicates."""
-    wanted = {"codename": codename, "content_type__app_label": "registry"}
-    by_name = Q(**{f"user_permissions__{name}": value for name, value in wanted.items()})
-    return by_name | Q(**{f"groups__permissions__{name}": value for name, value in wanted.items()})
+    lookups = {"codename": codename, "content_type__app_label": "registry"}
+    direct_grant = Q(**{f"user_permissions__{name}": value for name, value in lookups.items()})
+    return direct_grant | Q(**{f"groups__permissions__{name}": value for name, value in lookups.items()})
 
 
 class Person(AbstractUser):
@@ -59,20 +59,20 @@ class Person(AbstractUser):
     @cached_property
     def is_restricted(self) -> bool:
         """Whether the user sees only their own teams' integrations. An auditor from another company sees all."""
-        return self.is_external and "audit" not in self.granted()
+        return self.is_external and "audit" not in self.get_granted_codenames()
 
-    def granted(self) -> frozenset[str]:
+    def get_granted_codenames(self) -> frozenset[str]:
         """The user's permissions of the registry, granted directly or through a group. Superusers have none."""
         with connection.cursor() as cursor:
-            cursor.execute(_GRANTED, self._granted_parameters())
+            cursor.execute(_GRANTED, self._build_granted_params())
             return frozenset(codename for (codename,) in cursor.fetchall())
 
     def has_any(self, *codenames: str) -> Q:
         """The condition that the user has one of these permissions, as a part of another query."""
-        parameters = (*self._granted_parameters(), list(codenames))
+        parameters = (*self._build_granted_params(), list(codenames))
         return Q(RawSQL(f"EXISTS ({_GRANTED} AND codename = ANY(%s))", parameters, models.BooleanField()))  # noqa: S611
 
-    def _granted_parameters(self) -> tuple[Any, ...]:
+    def _build_granted_params(self) -> tuple[Any, ...]:
         return self.pk, self.pk, list(INTERNAL_ONLY) if self.is_external else []
 
 

@@ -8,25 +8,25 @@ from django.db.models import Exists, F, Q
 
 from .checks import both_or_neither, set_exactly_when
 from .letters import DeadLetter, PayloadEdit
-from .people import Person, granted
+from .people import Person, filter_by_permission
 from .sources import DeadLetterSource
 
 
 class RedriveJobQuerySet(models.QuerySet["RedriveJob"]):
     """Queries for redrives."""
 
-    def moving(self) -> Self:
+    def needing_worker(self) -> Self:
         """Select redrives that need to be processed by a worker."""
         return self.filter(state__in=[RedriveJob.State.SELECTING, RedriveJob.State.CANARY, RedriveJob.State.RUNNING])
 
-    def free(self, at: datetime) -> Self:
+    def without_lease(self, at: datetime) -> Self:
         """Select redrives without an active lease."""
         return self.filter(Q(lease_until__isnull=True) | Q(lease_until__lte=at))
 
     def listing(self) -> Self:
         """Load the related objects that a list displays."""
-        places = ("source__integration", "source__broker__environment")
-        return self.select_related(*places, "requested_by").defer("plan", "source__integration__search_text")
+        related = ("source__integration", "source__broker__environment")
+        return self.select_related(*related, "requested_by").defer("plan", "source__integration__search_text")
 
     def ended(self) -> Self:
         """Select finished and cancelled redrives."""
@@ -38,9 +38,11 @@ class RedriveJobQuerySet(models.QuerySet["RedriveJob"]):
 
     def waiting_for(self, person: Person) -> Self:
         """Select redrives that the user may approve as second user; see `permissions.may_second`."""
-        seconds = Person.objects.filter(granted("redrive_letters") | granted("approve_revision"), is_active=True)
-        asked = self.filter(state=RedriveJob.State.AWAITING_APPROVAL).exclude(requested_by=person)
-        return asked.filter(Exists(seconds.filter(pk=person.pk)))
+        approvers = Person.objects.filter(
+            filter_by_permission("redrive_letters") | filter_by_permission("approve_revision"), is_active=True
+        )
+        awaiting_approval = self.filter(state=RedriveJob.State.AWAITING_APPROVAL).exclude(requested_by=person)
+        return awaiting_approval.filter(Exists(approvers.filter(pk=person.pk)))
 
 
 class RedriveJob(models.Model):

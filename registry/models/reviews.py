@@ -17,9 +17,9 @@ from registry.record.upgrades import FORMAT, upgrade
 from .approval import Delegation
 from .checks import SHA256, both_or_neither, set_exactly_when
 from .integrations import Integration
-from .people import Person, granted
+from .people import Person, filter_by_permission
 from .revisions import Contribution, Revision
-from .sql import condition, select
+from .sql import build_condition, select
 
 
 class Role(models.TextChoices):
@@ -91,7 +91,7 @@ WHERE person_id = ANY(%(people)s)
 """
 
 
-def all_five() -> dict[str, Any]:
+def build_default_requirement() -> dict[str, Any]:
     """Return a new dict each time, so that changes don't affect other reviews."""
     return {**ALL_FIVE, "minimums": dict(ALL_FIVE["minimums"])}
 
@@ -107,39 +107,51 @@ class ReviewQuerySet(models.QuerySet["Review"]):
 
         This includes signing for absent users who delegated it.
         """
-        names = _names(person)
-        offers = [When(self._lacks(Role.AUTHOR) & Q(submitted_by=person), then=Value(Role.AUTHOR.value))]
-        for role, may in (
-            (Role.CONSUMER_LEAD, _any(_leads(name, Role.CONSUMER_LEAD) for name in names if name.leads)),
-            (Role.PROVIDER_LEAD, _any(_leads(name, Role.PROVIDER_LEAD) for name in names if name.leads)),
-            (Role.PLATFORM, _any(_own(name) for name in names if name.is_on_platform)),
-            (Role.APPROVER, _any(_approves(name, person) for name in names if name.approves)),
+        identities = _load_identities(person)
+        role_cases = [When(self._lacks(Role.AUTHOR) & Q(submitted_by=person), then=Value(Role.AUTHOR.value))]
+        for role, may_sign in (
+            (
+                Role.CONSUMER_LEAD,
+                _combine_with_or(_leads(identity, Role.CONSUMER_LEAD) for identity in identities if identity.leads),
+            ),
+            (
+                Role.PROVIDER_LEAD,
+                _combine_with_or(_leads(identity, Role.PROVIDER_LEAD) for identity in identities if identity.leads),
+            ),
+            (
+                Role.PLATFORM,
+                _combine_with_or(_is_usable(identity) for identity in identities if identity.is_on_platform),
+            ),
+            (
+                Role.APPROVER,
+                _combine_with_or(_approves(identity, person) for identity in identities if identity.approves),
+            ),
         ):
-            if may is not None:
-                offers.append(When(self._lacks(role) & ~Q(submitted_by=person) & may, then=Value(role.value)))
+            if may_sign is not None:
+                role_cases.append(When(self._lacks(role) & ~Q(submitted_by=person) & may_sign, then=Value(role.value)))
         return (
-            self._open_to(names)
+            self._open_to(identities)
             .exclude(_has_signed(person.pk))
-            .annotate(role=Case(*offers, default=Value(""), output_field=CharField()))
+            .annotate(role=Case(*role_cases, default=Value(""), output_field=CharField()))
             .exclude(role="")
             .select_related("integration", "revision", "submitted_by")
             .defer("document", "revision__document")
             .order_by("submitted_at", "id")
         )
 
-    def _open_to(self, names: list["_Name"]) -> "ReviewQuerySet":
+    def _open_to(self, identities: list["_Identity"]) -> "ReviewQuerySet":
         """Select the open reviews that can concern these identities, so that the roles are only checked for those."""
-        if any(name.is_on_platform or name.approves for name in names):
+        if any(identity.is_on_platform or identity.approves for identity in identities):
             return self.open()
-        if not (teams := sorted({slug for name in names for slug in name.leads})):
-            return self.open().filter(submitted_by=names[0].person)
-        return self.open().filter(condition(_CONCERNS, "revision", teams, names[0].person))
+        if not (teams := sorted({slug for identity in identities for slug in identity.leads})):
+            return self.open().filter(submitted_by=identities[0].person)
+        return self.open().filter(build_condition(_CONCERNS, "revision", teams, identities[0].person))
 
     def waiting_for_team(self, slug: str) -> "ReviewQuerySet":
         """Select open reviews that need the signature of a lead of this team, the oldest first."""
         waits = [self._lacks(role) & _waits_for_teams(role, [slug]) for role in SIDES]
         # Starting from the team's versions avoids checking every open review.
-        concerns_team = condition(_CONCERNS, "revision", [slug], 0)
+        concerns_team = build_condition(_CONCERNS, "revision", [slug], 0)
         reviews = self.open().filter(concerns_team, operator.or_(*waits)).select_related("integration", "submitted_by")
         return reviews.defer("document", "integration__search_text").order_by("submitted_at", "id")
 
@@ -147,11 +159,11 @@ class ReviewQuerySet(models.QuerySet["Review"]):
     def _lacks(role: Role) -> Q:
         """Return the condition that signatures are missing in this role."""
         name = Value(role.value)
-        return condition(_LACKS, "requirement", name, "pk", name)
+        return build_condition(_LACKS, "requirement", name, "pk", name)
 
 
 @dataclass(frozen=True, slots=True)
-class _Name:
+class _Identity:
     """An identity under which the user may sign: their own, or that of a user who delegated it."""
 
     person: int
@@ -162,86 +174,91 @@ class _Name:
     approves: bool
 
 
-def _approvers(person: Person, absent: list[int]) -> set[int]:
+def _find_approvers(person: Person, absent: list[int]) -> set[int]:
     """Return who can approve: the user, and if they can, those of the absent users who can too."""
-    if "approve_revision" not in person.granted():
+    if "approve_revision" not in person.get_granted_codenames():
         return set()
     others = (
-        Person.objects.filter(granted("approve_revision"), pk__in=absent).values_list("pk", flat=True) if absent else ()
+        Person.objects.filter(filter_by_permission("approve_revision"), pk__in=absent).values_list("pk", flat=True)
+        if absent
+        else ()
     )
     return {person.pk, *others}
 
 
-def _names(person: Person) -> list[_Name]:
+def _load_identities(person: Person) -> list[_Identity]:
     """Return the identities of the user. Evaluated first, so that the query for reviews only contains conditions that
     can be met.
     """
-    lent = Delegation.objects.in_force(timezone.now()).filter(delegate=person).values_list("holder", flat=True)
-    people = [person.pk, *lent]
-    held: defaultdict[int, list[tuple[str, bool, bool]]] = defaultdict(list)
-    for each, slug, is_lead, is_platform in select(_MEMBERSHIPS, people=people):
-        held[each].append((slug, is_lead, is_platform))
-    approvers = _approvers(person, people[1:])
-    own = held[person.pk]
-    leads_any = any(is_lead for _, is_lead, _ in own)
-    teams = {slug for slug, _, _ in own}
+    holders = Delegation.objects.in_force(timezone.now()).filter(delegate=person).values_list("holder", flat=True)
+    people = [person.pk, *holders]
+    memberships: defaultdict[int, list[tuple[str, bool, bool]]] = defaultdict(list)
+    for person_id, slug, is_lead, is_platform in select(_MEMBERSHIPS, people=people):
+        memberships[person_id].append((slug, is_lead, is_platform))
+    approvers = _find_approvers(person, people[1:])
+    own_memberships = memberships[person.pk]
+    leads_any = any(is_lead for _, is_lead, _ in own_memberships)
+    teams = {slug for slug, _, _ in own_memberships}
     return [
-        _Name(
-            each,
-            each == person.pk,
+        _Identity(
+            person_id,
+            person_id == person.pk,
             # A delegate must also lead a team, or belong to the team of the absent lead.
-            frozenset(slug for slug, is_lead, _ in held[each] if is_lead and (leads_any or slug in teams)),
-            any(is_platform for _, _, is_platform in held[each]) and any(is_platform for _, _, is_platform in own),
-            each in approvers,
+            frozenset(slug for slug, is_lead, _ in memberships[person_id] if is_lead and (leads_any or slug in teams)),
+            any(is_platform for _, _, is_platform in memberships[person_id])
+            and any(is_platform for _, _, is_platform in own_memberships),
+            person_id in approvers,
         )
-        for each in people
+        for person_id in people
     ]
 
 
-def _any(conditions: Iterable[Q]) -> Q | None:
+def _combine_with_or(conditions: Iterable[Q]) -> Q | None:
     """Combine conditions with "or". Return None if there are none."""
-    found = list(conditions)
-    if not found:
+    alternatives = list(conditions)
+    if not alternatives:
         return None
     # An empty condition is always true, but Django would drop it when combining with "or".
-    return functools.reduce(operator.or_, found) if all(found) else Q()
+    return functools.reduce(operator.or_, alternatives) if all(alternatives) else Q()
 
 
-def _own(name: _Name) -> Q:
+def _is_usable(identity: _Identity) -> Q:
     """Return the condition that a delegated identity can still be used: its user isn't the author, and isn't named on
     the review yet.
     """
-    return Q() if name.is_own else ~Q(submitted_by=name.person) & ~_has_signed(name.person)
+    return Q() if identity.is_own else ~Q(submitted_by=identity.person) & ~_has_signed(identity.person)
 
 
-def _leads(name: _Name, role: Role) -> Q:
-    return _waits_for_teams(role, sorted(name.leads)) & _own(name)
+def _leads(identity: _Identity, role: Role) -> Q:
+    return _waits_for_teams(role, sorted(identity.leads)) & _is_usable(identity)
 
 
 def _waits_for_teams(role: Role, teams: list[str]) -> Q:
     """Return the condition that a lead of one of these teams can give the role's next signature."""
-    return condition(_WAITS_FOR_TEAMS, "pk", "revision", "requirement", Value(role.value), Value(SIDES[role]), teams)
+    return build_condition(
+        _WAITS_FOR_TEAMS, "pk", "revision", "requirement", Value(role.value), Value(SIDES[role]), teams
+    )
 
 
-def _approves(name: _Name, person: Person) -> Q:
+def _approves(identity: _Identity, person: Person) -> Q:
     """Return the condition that neither the user nor the absent user edited the record, because authors can't approve
     it.
     """
-    unwritten = ~_wrote(person.pk)
-    return unwritten if name.is_own else unwritten & ~_wrote(name.person) & _own(name)
+    unwritten = ~_has_edited(person.pk)
+    return unwritten if identity.is_own else unwritten & ~_has_edited(identity.person) & _is_usable(identity)
 
 
 def _has_signed(person: int) -> Q:
     """Return the condition that a user is named on the review, as the signer or as the one signed for."""
-    return condition(_HAS_SIGNED, "pk", person)
+    return build_condition(_HAS_SIGNED, "pk", person)
 
 
-def _wrote(person: int) -> Q:
+def _has_edited(person: int) -> Q:
     """Return the condition that a user has edited the record since its last approval."""
-    return Q(Exists(_contributions(OuterRef("integration")).filter(person=person)))
+    return Q(Exists(_select_contributions(OuterRef("integration")).filter(person=person)))
 
 
-def _contributions(integration: Any) -> models.QuerySet[Contribution]:
+def _select_contributions(integration: Any) -> models.QuerySet[Contribution]:
     return Contribution.objects.filter(
         Q(revision__integration__in_force__isnull=True)
         | Q(revision__number__gt=F("revision__integration__in_force__number")),
@@ -273,7 +290,7 @@ class Review(models.Model):
     changed_fields = models.PositiveIntegerField(null=True)
     is_breaking = models.BooleanField(null=True)
     is_fully_compared = models.BooleanField(null=True)
-    requirement = models.JSONField(default=all_five)
+    requirement = models.JSONField(default=build_default_requirement)
     """The `rule`, its `minimums` by role, and `threads_block`. If other teams sign than the record names, `teams` has a
     list of groups for each lead's role. Each group needs the signature of a lead of one of its `teams`.
     """
@@ -334,18 +351,18 @@ class Review(models.Model):
     @property
     def minimums(self) -> dict[Role, int]:
         """The number of signatures each role must give, in the order of the roles. Other roles are omitted."""
-        wanted = self.requirement["minimums"]
-        return {role: wanted[role] for role in Role if wanted.get(role)}
+        minimums = self.requirement["minimums"]
+        return {role: minimums[role] for role in Role if minimums.get(role)}
 
     @property
     def wanted(self) -> int:
         """The total number of signatures needed."""
         return sum(self.minimums.values())
 
-    def lacking(self) -> dict[Role, int]:
+    def count_missing_signatures(self) -> dict[Role, int]:
         """Return the number of missing signatures per role, in the order of the roles. Reads existing signatures."""
-        given = Counter(each.role for each in self.sign_offs.all() if each.voided_at is None)
-        missing = {role: wanted - given[role.value] for role, wanted in self.minimums.items()}
+        counts = Counter(sign_off.role for sign_off in self.sign_offs.all() if sign_off.voided_at is None)
+        missing = {role: minimum - counts[role.value] for role, minimum in self.minimums.items()}
         return {role: count for role, count in missing.items() if count > 0}
 
     def find_teams_to_sign(self, role: Role) -> set[str]:
@@ -416,7 +433,7 @@ class SignOff(models.Model):
     @property
     def statement(self) -> dict[str, Any]:
         """The signed data, field by field."""
-        stated = {
+        statement = {
             "content_hash": self.content_hash,
             "section_hashes": self.section_hashes,
             "role": self.role,
@@ -428,10 +445,10 @@ class SignOff(models.Model):
         }
         # Fields that don't apply are omitted, so that older signatures remain valid.
         if self.on_behalf_of:
-            stated["on_behalf_of"] = self.on_behalf_of
+            statement["on_behalf_of"] = self.on_behalf_of
         if self.carried_signature:
-            stated["carried_from"] = self.carried_signature
-        return stated
+            statement["carried_from"] = self.carried_signature
+        return statement
 
     @property
     def signed_bytes(self) -> bytes:

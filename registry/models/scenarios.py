@@ -12,7 +12,7 @@ from .people import Person
 from .revisions import Revision
 from .versions import Version
 
-KEPT = timedelta(days=90)
+RETENTION = timedelta(days=90)
 
 
 class ScenarioResultQuerySet(models.QuerySet["ScenarioResult"]):
@@ -24,7 +24,7 @@ class ScenarioResultQuerySet(models.QuerySet["ScenarioResult"]):
 
     def outdated(self, at: datetime) -> Self:
         """Select results that are old enough to be deleted."""
-        return self.filter(reported_at__lt=at - KEPT)
+        return self.filter(reported_at__lt=at - RETENTION)
 
 
 class ScenarioResult(models.Model):

@@ -53,7 +53,7 @@ class SearchEntry(models.Model):
         indexes = (
             GinIndex(fields=("vector",), name="search_entry_by_words"),
             GinIndex(fields=("vector",), condition=Q(Exact(F("id") % SAMPLE_STEP, 0)), name="search_sample_by_words"),
-            *(GinIndex(fields=("vector",), condition=Q(kind=each), name=f"search_{each}_by_words") for each in KINDS),
+            *(GinIndex(fields=("vector",), condition=Q(kind=kind), name=f"search_{kind}_by_words") for kind in KINDS),
         )
 
     def __str__(self) -> str:

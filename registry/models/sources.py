@@ -22,12 +22,12 @@ class DeadLetterSourceQuerySet(models.QuerySet["DeadLetterSource"]):
         """Select active sources."""
         return self.filter(is_active=True, broker__is_active=True)
 
-    def placed(self) -> Self:
+    def with_related(self) -> Self:
         """Load the integration, its version in force, and the environment."""
-        found = self.select_related("integration__in_force", "broker__environment")
-        return found.defer("integration__search_text")
+        sources = self.select_related("integration__in_force", "broker__environment")
+        return sources.defer("integration__search_text")
 
-    def free(self, at: datetime) -> Self:
+    def without_lease(self, at: datetime) -> Self:
         """Select sources without an active lease."""
         return self.filter(Q(lease_until__isnull=True) | Q(lease_until__lte=at))
 

@@ -17,12 +17,12 @@ class Sql(models.Func):
         self.sql = sql
 
     def as_sql(self, compiler: Any, connection: Any, *_: Any, **__: Any) -> tuple[str, Any]:
-        compiled = [compiler.compile(each) for each in self.get_source_expressions()]
+        compiled = [compiler.compile(expression) for expression in self.get_source_expressions()]
         parameters = [value for _, values in compiled for value in values]
         return f"({self.sql.format(*(sql for sql, _ in compiled))})", parameters
 
 
-def condition(sql: str, *arguments: Any) -> models.Q:
+def build_condition(sql: str, *arguments: Any) -> models.Q:
     return models.Q(Sql(sql, *arguments, output_field=models.BooleanField()))
 
 

@@ -28,8 +28,8 @@ class SurveyFindingQuerySet(models.QuerySet["SurveyFinding"]):
 
     def listing(self, *, rule: str = "", severity: str = "") -> "SurveyFindingQuerySet":
         """Select findings by rule and severity, the most severe first; "" means no filter."""
-        asked = {"code": rule, "severity": severity}
-        return self.select_related("integration").filter(**{field: value for field, value in asked.items() if value})
+        filters = {"code": rule, "severity": severity}
+        return self.select_related("integration").filter(**{field: value for field, value in filters.items() if value})
 
 
 class SurveyFinding(models.Model):
@@ -52,7 +52,7 @@ class SurveyFinding(models.Model):
         ordering = ("id",)
         constraints = (
             models.CheckConstraint(
-                condition=Q(severity__in=[str(each) for each in Severity]), name="survey_finding_severity_known"
+                condition=Q(severity__in=[str(severity) for severity in Severity]), name="survey_finding_severity_known"
             ),
         )
         indexes = (
@@ -71,4 +71,4 @@ class SurveyFinding(models.Model):
     @property
     def others(self) -> list[RelatedPlace]:
         """The related places in other integrations."""
-        return [RelatedPlace(**each) for each in self.elsewhere]
+        return [RelatedPlace(**place) for place in self.elsewhere]

@@ -26,17 +26,19 @@ class ThreadQuerySet(models.QuerySet["Thread"]):
         started the thread. In threads the user started, any reply counts.
         """
         newest = Comment.objects.filter(thread=OuterRef("pk")).order_by("-at", "-id")
-        wrote = Contribution.objects.filter(person=person, revision__state__in=OPEN).values("revision")
-        ours = Exists(Contribution.objects.filter(revision=OuterRef("revision"), person=OuterRef("last_by")))
-        asked = self.filter(resolved_at__isnull=True, revision__state__in=OPEN).annotate(
+        edited_revisions = Contribution.objects.filter(person=person, revision__state__in=OPEN).values("revision")
+        last_is_by_author = Exists(
+            Contribution.objects.filter(revision=OuterRef("revision"), person=OuterRef("last_by"))
+        )
+        open_threads = self.filter(resolved_at__isnull=True, revision__state__in=OPEN).annotate(
             last=Subquery(newest.values("pk")[:1]), last_by=Subquery(newest.values("by")[:1])
         )
         # Two lists of keys are faster than a condition on each thread: they only contain the user's threads.
-        written = self.filter(revision__in=wrote).order_by().values("pk")
-        begun = self.filter(opened_by=person).order_by().values("pk")
-        found = asked.filter(pk__in=written.union(begun)).exclude(last_by=person)
-        found = found.filter(Q(opened_by=person) | ~ours | Q(last_by=F("opened_by")))
-        return found.select_related("revision__integration").defer("revision__document").order_by("updated_at", "id")
+        on_own_revisions = self.filter(revision__in=edited_revisions).order_by().values("pk")
+        started_by_user = self.filter(opened_by=person).order_by().values("pk")
+        threads = open_threads.filter(pk__in=on_own_revisions.union(started_by_user)).exclude(last_by=person)
+        threads = threads.filter(Q(opened_by=person) | ~last_is_by_author | Q(last_by=F("opened_by")))
+        return threads.select_related("revision__integration").defer("revision__document").order_by("updated_at", "id")
 
 
 class Thread(models.Model):
@@ -115,22 +117,26 @@ class Comment(models.Model):
 class VisitQuerySet(models.QuerySet["Visit"]):
     """Queries for visited reviews."""
 
-    def changed(self, person: Person) -> Self:
+    def with_changes_for(self, person: Person) -> Self:
         """Select versions the user viewed or signed and others have changed since, unless approved, the latest first.
 
         Adds the version of a `newer` round, and the number of new `comments`.
         """
         rounds = Review.objects.filter(revision=OuterRef("revision"), pk__gt=OuterRef("review"))
         newer = rounds.exclude(submitted_by=person).order_by("-id").values("version")[:1]
-        said = Comment.objects.filter(thread__revision=OuterRef("revision"), at__gt=OuterRef("at")).exclude(by=person)
-        counted: QuerySet[Comment, Any] = said.order_by().values("thread__revision").annotate(n=Count("id")).values("n")
-        found = self.filter(person=person, revision__state__in=OPEN).annotate(
-            newer=Subquery(newer), comments=Coalesce(Subquery(counted), 0, output_field=IntegerField())
+        new_comments = Comment.objects.filter(thread__revision=OuterRef("revision"), at__gt=OuterRef("at")).exclude(
+            by=person
+        )
+        comment_count: QuerySet[Comment, Any] = (
+            new_comments.order_by().values("thread__revision").annotate(n=Count("id")).values("n")
+        )
+        visits = self.filter(person=person, revision__state__in=OPEN).annotate(
+            newer=Subquery(newer), comments=Coalesce(Subquery(comment_count), 0, output_field=IntegerField())
         )
         ended = Q(review__ended_at__gt=F("at")) & ~Q(review__ended_by=person)
-        found = found.filter(Q(newer__isnull=False) | Q(comments__gt=0) | ended)
-        found = found.select_related("revision__integration", "review__ended_by")
-        return found.defer("revision__document", "review__document").order_by("-revision__updated_at", "-id")
+        visits = visits.filter(Q(newer__isnull=False) | Q(comments__gt=0) | ended)
+        visits = visits.select_related("revision__integration", "review__ended_by")
+        return visits.defer("revision__document", "review__document").order_by("-revision__updated_at", "-id")
 
 
 class Visit(models.Model):

@@ -58,6 +58,6 @@ class Token(models.Model):
     def can_be_rotated(self) -> bool:
         return self.rotated_at is None and self.is_valid_at(timezone.now())
 
-    def is_valid_at(self, moment: datetime) -> bool:
+    def is_valid_at(self, at: datetime) -> bool:
         """Whether the token is valid at this time."""
-        return self.revoked_at is None and (self.expires_at is None or moment < self.expires_at)
+        return self.revoked_at is None and (self.expires_at is None or at < self.expires_at)

@@ -9,7 +9,7 @@ from .integrations import Integration
 from .reviews import Review
 from .revisions import Revision
 
-NUMBERED = re.compile(r"([0-9]{1,6})\.([0-9]{1,6})", re.ASCII)
+VERSION_PATTERN = re.compile(r"([0-9]{1,6})\.([0-9]{1,6})", re.ASCII)
 ALIASES = ("draft", "in-force")
 
 
@@ -42,7 +42,7 @@ class Version:
         return (self.review or self.revision).content_hash
 
 
-def version_of(revision: Revision) -> Version:
+def to_version(revision: Revision) -> Version:
     """Return the current text of a version."""
     return Version(revision.version, revision)
 
@@ -50,22 +50,22 @@ def version_of(revision: Revision) -> Version:
 def find_version(integration: Integration, name: str) -> Version | None:
     """Return the version with this name: 1.2, `draft` or `in-force`."""
     if name in ALIASES:
-        return _alias(integration, name)
-    numbers = NUMBERED.fullmatch(name)
+        return _resolve_alias(integration, name)
+    numbers = VERSION_PATTERN.fullmatch(name)
     if numbers is None:
         return None
-    for known in (integration.current, integration.in_force):
-        if known is not None and known.version == name:
-            return version_of(known)
+    for revision in (integration.current, integration.in_force):
+        if revision is not None and revision.version == name:
+            return to_version(revision)
     revisions = integration.revisions.select_related("created_by")
-    found = revisions.filter(major=int(numbers[1]), minor=int(numbers[2])).first()
-    if found is not None:
-        return version_of(found)
+    numbered_revision = revisions.filter(major=int(numbers[1]), minor=int(numbers[2])).first()
+    if numbered_revision is not None:
+        return to_version(numbered_revision)
     review = integration.reviews.select_related("revision").defer("revision__document").filter(version=name).first()
     return None if review is None else Version(name, review.revision, review)
 
 
-def _alias(integration: Integration, name: str) -> Version | None:
-    found = integration.in_force if name == "in-force" else integration.current
-    is_meant = found is not None and (name == "in-force" or found.pk != integration.in_force_id)
-    return version_of(found) if found is not None and is_meant else None
+def _resolve_alias(integration: Integration, name: str) -> Version | None:
+    revision = integration.in_force if name == "in-force" else integration.current
+    matches_alias = revision is not None and (name == "in-force" or revision.pk != integration.in_force_id)
+    return to_version(revision) if revision is not None and matches_alias else None

@@ -22,7 +22,7 @@ def require_access_editor(by: Person) -> None:
 
 
 def require_log_reader(by: Person) -> None:
-    if not rights.may_read_trail(by):
+    if not rights.may_read_audit_log(by):
         raise NotAllowed("External users can't read the audit log.", "See the history of an integration instead.")
 
 
@@ -183,7 +183,7 @@ def require_redrive_controller(by: Person) -> None:
 
 
 def require_redrive_approver(by: Person, job: RedriveJob) -> None:
-    if not rights.may_second(by, job):
+    if not rights.may_approve_redrive(by, job):
         raise NotAllowed(
             "Someone else on call or an approver has to approve a redrive.", f"{job.requested_by.name} requested it."
         )
@@ -234,7 +234,7 @@ def require_alert_reporter(by: Person) -> None:
 
 
 def require_redrive_canceller(by: Person, job: RedriveJob) -> None:
-    if not (rights.may_redrive(by) or rights.may_second(by, job)):
+    if not (rights.may_redrive(by) or rights.may_approve_redrive(by, job)):
         raise NotAllowed("Only people on call and approvers can cancel a redrive.", "Ask the person on call.")
 
 
@@ -247,7 +247,7 @@ def require_thread_resolver(by: Person, thread: Thread) -> None:
 
 
 def require_source_keeper(by: Person, integration: Integration) -> None:
-    if not rights.may_keep_sources(by, integration):
+    if not rights.may_manage_sources(by, integration):
         raise NotAllowed(
             "Only administrators and leads of this integration's teams can change how its dead letters are read.",
             "Ask one of them.",
@@ -255,7 +255,7 @@ def require_source_keeper(by: Person, integration: Integration) -> None:
 
 
 def require_check_keeper(by: Person, integration: Integration) -> None:
-    if not rights.may_keep_checks(by, integration):
+    if not rights.may_manage_checks(by, integration):
         raise NotAllowed(
             "Only administrators and leads of this integration's teams can start and stop its checks.",
             "Ask one of them.",

@@ -29,16 +29,16 @@ GROUPS = {
 }
 
 
-def holds(person: Person, codename: str) -> bool:
+def has_permission(person: Person, codename: str) -> bool:
     """Whether the user has the permission, directly or through a group."""
-    return codename in held(person)
+    return codename in get_permissions(person)
 
 
-def held(person: Person) -> frozenset[str]:
+def get_permissions(person: Person) -> frozenset[str]:
     """Return all permissions of the registry that the user has, with one query."""
     if not (person.is_active and person.pk):
         return frozenset()
-    return person.granted()
+    return person.get_granted_codenames()
 
 
 def may_read(person: Person) -> bool:
@@ -46,14 +46,14 @@ def may_read(person: Person) -> bool:
     return person.is_active
 
 
-def may_read_trail(person: Person) -> bool:
+def may_read_audit_log(person: Person) -> bool:
     """Whether the user may read the audit log and evidence, which contain the IP addresses of other users."""
     return person.is_active and not person.is_restricted
 
 
 def may_read_people(person: Person) -> bool:
     """Whether the user may list everyone's roles and ways to sign in: administrators and auditors."""
-    return bool(held(person) & {"manage_catalog", "audit"})
+    return bool(get_permissions(person) & {"manage_catalog", "audit"})
 
 
 def may_read_brokers(person: Person) -> bool:
@@ -61,7 +61,7 @@ def may_read_brokers(person: Person) -> bool:
     return person.is_active and not person.is_restricted
 
 
-def readable_sources(person: Person) -> QuerySet[DeadLetterSource]:
+def select_readable_sources(person: Person) -> QuerySet[DeadLetterSource]:
     """Select the sources whose messages the user may read.
 
     In strict mode that is for the teams of the approved version, people on call and auditors, and for approvers while
@@ -77,30 +77,30 @@ def readable_sources(person: Person) -> QuerySet[DeadLetterSource]:
 
 def may_read_messages(person: Person, source: int) -> bool:
     """Whether the user may read the messages of this source. Counts and causes are visible with the integration."""
-    return person.is_active and readable_sources(person).filter(pk=source).exists()
+    return person.is_active and select_readable_sources(person).filter(pk=source).exists()
 
 
 def may_change(person: Person) -> bool:
     """Whether the user may change anything but their own account. Auditors may not, whatever other roles they have."""
-    return not holds(person, "audit")
+    return not has_permission(person, "audit")
 
 
-def editable_integrations(person: Person) -> QuerySet[Integration]:
+def select_editable_integrations(person: Person) -> QuerySet[Integration]:
     """Select the integrations that the user may edit. In strict mode, architects edit those of their own teams."""
-    own = Q(pk__in=scoping.own_integrations(person))
-    reach = _is_open_to(person) | person.has_any("write_any_record") | own
+    is_own = Q(pk__in=scoping.own_integrations(person))
+    reach = _is_open_to(person) | person.has_any("write_any_record") | is_own
     return Integration.objects.filter(person.has_any("write_record"), reach)
 
 
 def may_edit(person: Person, integration: Integration | None = None) -> bool:
     """Whether the user may edit this design record, or without one, whether they are an architect."""
-    mine = held(person)
-    if "write_record" not in mine:
+    codenames = get_permissions(person)
+    if "write_record" not in codenames:
         return False
     return (
         integration is None
-        or "write_any_record" in mine
-        or editable_integrations(person).filter(pk=integration.pk).exists()
+        or "write_any_record" in codenames
+        or select_editable_integrations(person).filter(pk=integration.pk).exists()
     )
 
 
@@ -111,17 +111,17 @@ def _is_open_to(person: Person) -> Q:
 
 def may_agree_to_retire(person: Person, integration: Integration) -> bool:
     """Whether the user may confirm that a critical integration is retired: an approver who didn't request it."""
-    return person.pk != integration.retirement_requested_by_id and holds(person, "approve_revision")
+    return person.pk != integration.retirement_requested_by_id and has_permission(person, "approve_revision")
 
 
 def may_release(person: Person) -> bool:
     """Whether the user may release an approved version again: promote it, schedule it, or roll back to it."""
-    return holds(person, "approve_revision")
+    return has_permission(person, "approve_revision")
 
 
 def may_override(person: Person) -> bool:
     """Whether the user may temporarily override live settings."""
-    return holds(person, "override_settings")
+    return has_permission(person, "override_settings")
 
 
 def may_stop_rollout(person: Person) -> bool:
@@ -131,7 +131,7 @@ def may_stop_rollout(person: Person) -> bool:
 
 def may_end_override(person: Person) -> bool:
     """Whether the user may end an override early."""
-    return holds(person, "override_settings") or holds(person, "approve_revision")
+    return has_permission(person, "override_settings") or has_permission(person, "approve_revision")
 
 
 def may_review_override(person: Person, override: Override) -> bool:
@@ -141,42 +141,44 @@ def may_review_override(person: Person, override: Override) -> bool:
 
 def may_redrive(person: Person) -> bool:
     """Whether the user may redrive, edit, park and close dead letters."""
-    return holds(person, "redrive_letters")
+    return has_permission(person, "redrive_letters")
 
 
-def may_second(person: Person, job: RedriveJob) -> bool:
+def may_approve_redrive(person: Person, job: RedriveJob) -> bool:
     """Whether the user may approve a redrive as the second user: on call or an approver, but not its creator."""
-    return person.pk != job.requested_by_id and (holds(person, "redrive_letters") or holds(person, "approve_revision"))
+    return person.pk != job.requested_by_id and (
+        has_permission(person, "redrive_letters") or has_permission(person, "approve_revision")
+    )
 
 
 def may_reveal(person: Person) -> bool:
     """Whether the user may reveal hidden values of dead letters, with a reason."""
-    return holds(person, "reveal_letters")
+    return has_permission(person, "reveal_letters")
 
 
-def may_keep_sources(person: Person, integration: Integration) -> bool:
+def may_manage_sources(person: Person, integration: Integration) -> bool:
     """Whether the user may configure the dead letter sources of an integration: catalog managers, and leads of its
     teams unless they are external.
     """
-    if holds(person, "manage_catalog"):
+    if has_permission(person, "manage_catalog"):
         return True
     teams = IndexedParty.objects.filter(revision=integration.in_force_id).exclude(team_slug="")
-    led = Membership.objects.filter(person=person, is_lead=True, team__slug__in=teams.values("team_slug"))
-    return person.is_active and not person.is_external and led.exists()
+    lead_memberships = Membership.objects.filter(person=person, is_lead=True, team__slug__in=teams.values("team_slug"))
+    return person.is_active and not person.is_external and lead_memberships.exists()
 
 
-def may_keep_checks(person: Person, integration: Integration) -> bool:
+def may_manage_checks(person: Person, integration: Integration) -> bool:
     """Whether the user may start and stop synthetic checks: whoever may configure its dead letter sources."""
-    return may_keep_sources(person, integration)
+    return may_manage_sources(person, integration)
 
 
 def may_manage_catalog(person: Person) -> bool:
-    return holds(person, "manage_catalog")
+    return has_permission(person, "manage_catalog")
 
 
 def may_add_system(person: Person) -> bool:
     """Whether the user may add a system to the catalog, which authors need for records that mention a new system."""
-    return holds(person, "write_record")
+    return has_permission(person, "write_record")
 
 
 def may_import_landscape(person: Person) -> bool:
@@ -186,7 +188,7 @@ def may_import_landscape(person: Person) -> bool:
 
 def may_comment(person: Person) -> bool:
     """Whether the user may comment in reviews: authors, approvers, and members of any team."""
-    if holds(person, "write_record") or holds(person, "approve_revision"):
+    if has_permission(person, "write_record") or has_permission(person, "approve_revision"):
         return True
     return bool(person.is_active and Membership.objects.filter(person=person).exists())
 
@@ -203,38 +205,38 @@ def may_report_results(by: Person | System, integration: Integration) -> bool:
 
 def may_report_alerts(person: Person) -> bool:
     """Whether the user's token may send alerts from Alertmanager."""
-    return holds(person, "manage_catalog") or holds(person, "override_settings")
+    return has_permission(person, "manage_catalog") or has_permission(person, "override_settings")
 
 
 def may_resolve(person: Person, thread: Thread) -> bool:
     """Whether the user may resolve a thread: its creator, or an approver who isn't an author of the text."""
     if person.pk == thread.opened_by_id:
         return person.is_active
-    wrote = contributions_since_approval(thread.revision.integration).filter(person=person)
-    return holds(person, "approve_revision") and not wrote.exists()
+    contributions = select_contributions_since_approval(thread.revision.integration).filter(person=person)
+    return has_permission(person, "approve_revision") and not contributions.exists()
 
 
 def may_manage_approval_rules(person: Person) -> bool:
     """Whether the user may manage approval rules. This doesn't include the right to sign."""
-    return holds(person, "manage_catalog")
+    return has_permission(person, "manage_catalog")
 
 
 def may_issue_tokens(person: Person) -> bool:
     """Whether the user may issue service tokens. All users may issue personal tokens for themselves."""
-    return holds(person, "manage_catalog")
+    return has_permission(person, "manage_catalog")
 
 
 def may_revoke(person: Person, token: Token) -> bool:
-    return person.pk in (token.person_id, token.created_by_id) or holds(person, "manage_catalog")
+    return person.pk in (token.person_id, token.created_by_id) or has_permission(person, "manage_catalog")
 
 
 def may_withdraw(person: Person, review: Review) -> bool:
     return person.pk == review.submitted_by_id or may_edit(person, review.integration)
 
 
-def contributions_since_approval(integration: Integration) -> QuerySet[Contribution]:
+def select_contributions_since_approval(integration: Integration) -> QuerySet[Contribution]:
     """Select all edits since the last approved version."""
-    found = Contribution.objects.filter(revision__integration=integration)
+    contributions = Contribution.objects.filter(revision__integration=integration)
     if integration.in_force is not None:
-        found = found.filter(revision__number__gt=integration.in_force.number)
-    return found
+        contributions = contributions.filter(revision__number__gt=integration.in_force.number)
+    return contributions

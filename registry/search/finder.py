@@ -424,7 +424,7 @@ def _releases(question: Question) -> Iterator[Hit]:
 
 def _acts(question: Question, by: Person) -> Iterator[Hit]:
     """Find events by the id of their request."""
-    if permissions.may_read_trail(by):
+    if permissions.may_read_audit_log(by):
         for term, _ in _asked_as(REQUEST_ID, question):
             for each in Event.objects.filter(request_id=term.text)[:ENOUGH]:
                 yield Hit("act", [(each.subject, False)], slug=term.text, where=(each.kind,), row=each)

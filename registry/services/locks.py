@@ -9,35 +9,35 @@ from collections.abc import Iterable
 from registry.models import Delegation, Integration, Person, Review, Revision
 
 
-def integration(key: int) -> Integration:
+def lock_integration(key: int) -> Integration:
     # FOR NO KEY UPDATE doesn't block transactions that only insert rows referring to the integration.
     return Integration.objects.select_for_update(no_key=True).get(pk=key)
 
 
-def revision(key: int) -> tuple[Integration, Revision]:
+def lock_revision(key: int) -> tuple[Integration, Revision]:
     """Return the version, locked after its integration."""
-    owner = integration(Revision.objects.values_list("integration_id", flat=True).get(pk=key))
-    found = Revision.objects.select_for_update(no_key=True).get(pk=key)
-    found.integration = owner
-    return owner, found
+    integration = lock_integration(Revision.objects.values_list("integration_id", flat=True).get(pk=key))
+    revision = Revision.objects.select_for_update(no_key=True).get(pk=key)
+    revision.integration = integration
+    return integration, revision
 
 
-def review(key: int) -> tuple[Integration, Revision, Review]:
+def lock_review(key: int) -> tuple[Integration, Revision, Review]:
     """Return the review, locked after its integration and version."""
     revision_id = Review.objects.values_list("revision_id", flat=True).get(pk=key)
-    owner, reviewed = revision(revision_id)
-    found = Review.objects.select_for_update(no_key=True).get(pk=key)
-    found.integration, found.revision = owner, reviewed
-    return owner, reviewed, found
+    integration, revision = lock_revision(revision_id)
+    review = Review.objects.select_for_update(no_key=True).get(pk=key)
+    review.integration, review.revision = integration, revision
+    return integration, revision, review
 
 
-def people(keys: Iterable[int]) -> dict[int, Person]:
+def lock_people(keys: Iterable[int]) -> dict[int, Person]:
     """Lock and return these users. Changes to the permission to sign lock the user's row first."""
-    found = Person.objects.select_for_update(no_key=True).filter(pk__in=set(keys)).order_by("pk")
-    return {each.pk: each for each in found}
+    people = Person.objects.select_for_update(no_key=True).filter(pk__in=set(keys)).order_by("pk")
+    return {person.pk: person for person in people}
 
 
-def signer(by: Person) -> Person:
+def lock_signer(by: Person) -> Person:
     """Return the locked user. Also locks all users for whom they may sign, so that these permissions can't change."""
     holders = Delegation.objects.filter(delegate=by, revoked_at__isnull=True).values_list("holder", flat=True)
-    return people([by.pk, *holders])[by.pk]
+    return lock_people([by.pk, *holders])[by.pk]

@@ -24,19 +24,19 @@ log = logging.getLogger(__name__)
 
 TASK = "registry.tasks.deliver_outbox"
 MAX_WAIT = timedelta(hours=1)
-KEPT_FOR = timedelta(days=30)
+RETENTION = timedelta(days=30)
 """How long delivered messages are kept."""
 
 
 def put(kind: str, *payloads: dict[str, Any]) -> None:
     """Queue messages for delivery after the transaction commits. Each one is retried separately."""
-    if kind not in CARRIERS:
+    if kind not in SENDERS:
         raise ValueError(f"no one carries {kind}")
     now = timezone.now()
     OutboxMessage.objects.bulk_create(
         OutboxMessage(kind=kind, payload=payload, created_at=now, next_attempt_at=now) for payload in payloads
     )
-    transaction.on_commit(ring)
+    transaction.on_commit(wake_worker)
 
 
 def put_secret_mail(*, to: str, subject: str, text: str) -> None:
@@ -45,27 +45,27 @@ def put_secret_mail(*, to: str, subject: str, text: str) -> None:
     put("secret_mail", {"to": to, "subject": subject, "sealed_text": sealed})
 
 
-def ring(task: str = TASK) -> None:
+def wake_worker(task: str = TASK) -> None:
     """Wake a worker. If this fails, the message is only delayed, because a periodic task runs every ten seconds."""
     try:
-        _doorbell().send_task(task, retry=False, ignore_result=True)
+        _get_sender_app().send_task(task, retry=False, ignore_result=True)
     except Exception:
         log.warning("could not wake a worker; the outbox is delivered at the next beat", exc_info=True)
 
 
 @functools.cache
-def _doorbell() -> Celery:
+def _get_sender_app() -> Celery:
     """Return a Celery app that only sends, and fails fast so that saving isn't delayed."""
     app = Celery("doorbell", set_as_current=False)
     app.config_from_object("django.conf:settings", namespace="CELERY")
-    impatient = {
+    fail_fast_options = {
         "max_retries": 1,
         "interval_start": 0,
         "interval_step": 0,
         "socket_connect_timeout": 1,
         "socket_timeout": 1,
     }
-    app.conf.broker_transport_options = {**app.conf.broker_transport_options, **impatient}
+    app.conf.broker_transport_options = {**app.conf.broker_transport_options, **fail_fast_options}
     app.conf.broker_connection_timeout = 1
     return app
 
@@ -93,10 +93,10 @@ def _deliver_next() -> bool | None:
         return None
     message.attempts += 1
     try:
-        CARRIERS[message.kind](message.payload)
-    except Exception as problem:
-        message.last_error = f"{type(problem).__name__}: {problem}"[:1_000].replace("\x00", "")
-        message.next_attempt_at = _next_attempt(now, message.attempts)
+        SENDERS[message.kind](message.payload)
+    except Exception as error:
+        message.last_error = f"{type(error).__name__}: {error}"[:1_000].replace("\x00", "")
+        message.next_attempt_at = _compute_next_attempt(now, message.attempts)
         log.warning("outbox message %s (%s) was not delivered: %s", message.pk, message.kind, message.last_error)
     else:
         message.delivered_at = now
@@ -109,12 +109,12 @@ def prune(*, limit: int = 10_000) -> int:
     """Delete up to `limit` messages that were delivered long ago, the oldest first. Undelivered messages are always
     kept.
     """
-    arrived = OutboxMessage.objects.filter(delivered_at__lt=timezone.now() - KEPT_FOR).order_by("id")
-    deleted, _ = OutboxMessage.objects.filter(pk__in=list(arrived.values_list("pk", flat=True)[:limit])).delete()
+    old_messages = OutboxMessage.objects.filter(delivered_at__lt=timezone.now() - RETENTION).order_by("id")
+    deleted, _ = OutboxMessage.objects.filter(pk__in=list(old_messages.values_list("pk", flat=True)[:limit])).delete()
     return deleted
 
 
-def _next_attempt(now: datetime, attempts: int) -> datetime:
+def _compute_next_attempt(now: datetime, attempts: int) -> datetime:
     return now + min(timedelta(seconds=2 ** min(attempts, 16)), MAX_WAIT)
 
 
@@ -131,13 +131,13 @@ def _send_secret_mail(payload: dict[str, Any]) -> None:
     _send_mail(payload | {"text": sealing.box(sealing.ACCOUNTS).decrypt(payload["sealed_text"]).decode()})
 
 
-CARRIERS: dict[str, Callable[[dict[str, Any]], None]] = {
+SENDERS: dict[str, Callable[[dict[str, Any]], None]] = {
     "release.published": _publish_hint,
     "mail": _send_mail,
     "secret_mail": _send_secret_mail,
 }
 
 
-def waiting() -> Iterable[OutboxMessage]:
+def select_undelivered() -> Iterable[OutboxMessage]:
     """Return undelivered messages, for the console and for metrics."""
     return OutboxMessage.objects.filter(delivered_at__isnull=True)

@@ -13,7 +13,7 @@ from registry.services import locks
 COLUMNS = ("kind", "title", "anchor", "lines", "vector", "digest")
 
 # There is no unique constraint on words, so that transactions that add the same new word don't block each other.
-LEARN = """
+INSERT_WORDS = """
 INSERT INTO registry_searchword (text)
 SELECT DISTINCT word FROM unnest(%s::text[]) AS word
 WHERE NOT EXISTS (SELECT FROM registry_searchword WHERE text = word)
@@ -28,55 +28,57 @@ def rewrite(integration: Integration, record: DesignRecord) -> None:
 @transaction.atomic
 def renew(key: int) -> None:
     """Update the search entries of the integration with this key. Not logged, because the record doesn't change."""
-    integration = locks.integration(key)
+    integration = locks.lock_integration(key)
     assert integration.current is not None
     rewrite(integration, integration.current.record)
 
 
-def of_system(row: System) -> Row:
-    team = row.team.slug if row.team else ""
-    said = {"Description": row.description, "Team": team}
-    return pieces.catalog_row("system", slug=row.slug, name=row.name, said=said, team=team)
+def build_system_row(system: System) -> Row:
+    team = system.team.slug if system.team else ""
+    texts = {"Description": system.description, "Team": team}
+    return pieces.catalog_row("system", slug=system.slug, name=system.name, said=texts, team=team)
 
 
-def of_team(row: Team) -> Row:
-    return pieces.catalog_row("team", slug=row.slug, name=row.name, said={"Contact": row.contact}, team=row.slug)
+def build_team_row(team: Team) -> Row:
+    return pieces.catalog_row("team", slug=team.slug, name=team.name, said={"Contact": team.contact}, team=team.slug)
 
 
-def of_environment(row: Environment) -> Row:
-    return pieces.catalog_row("environment", slug=row.slug, name=row.name, said={"Purpose": row.purpose})
+def build_environment_row(environment: Environment) -> Row:
+    return pieces.catalog_row(
+        "environment", slug=environment.slug, name=environment.name, said={"Purpose": environment.purpose}
+    )
 
 
-def keep(row: Row) -> None:
+def save_catalog_row(row: Row) -> None:
     """Write the search entry of a catalog entry."""
     columns = {name: getattr(row, name) for name in COLUMNS}
     SearchEntry.objects.update_or_create(integration=None, pointer=row.pointer, defaults=columns)
-    _learn([row])
+    _store_words([row])
 
 
-def _replace(integration: Integration, wanted: list[Row]) -> None:
-    kept = dict(SearchEntry.objects.filter(integration=integration).values_list("pointer", "digest"))
-    if gone := kept.keys() - {each.pointer for each in wanted}:
-        SearchEntry.objects.filter(integration=integration, pointer__in=gone).delete()
-    changed = [each for each in wanted if kept.get(each.pointer) != each.digest]
-    if changed:
+def _replace(integration: Integration, rows: list[Row]) -> None:
+    stored_digests = dict(SearchEntry.objects.filter(integration=integration).values_list("pointer", "digest"))
+    if removed_pointers := stored_digests.keys() - {row.pointer for row in rows}:
+        SearchEntry.objects.filter(integration=integration, pointer__in=removed_pointers).delete()
+    changed_rows = [row for row in rows if stored_digests.get(row.pointer) != row.digest]
+    if changed_rows:
         SearchEntry.objects.bulk_create(
-            (entry(each, integration) for each in changed),
+            (build_entry(row, integration) for row in changed_rows),
             batch_size=500,
             update_conflicts=True,
             unique_fields=("integration", "pointer"),
             update_fields=COLUMNS,
         )
-        _learn(changed)
+        _store_words(changed_rows)
 
 
-def entry(row: Row, integration: Integration | None = None) -> SearchEntry:
+def build_entry(row: Row, integration: Integration | None = None) -> SearchEntry:
     """Convert a row to an unsaved model instance."""
     columns = {name: getattr(row, name) for name in COLUMNS}
     return SearchEntry(integration=integration, pointer=row.pointer, **columns)
 
 
-def _learn(rows: Iterable[Row]) -> None:
-    if known := sorted({word for each in rows for word in words.known(each.vector)}):
+def _store_words(rows: Iterable[Row]) -> None:
+    if new_words := sorted({word for row in rows for word in words.known(row.vector)}):
         with connection.cursor() as cursor:
-            cursor.execute(LEARN, [known])
+            cursor.execute(INSERT_WORDS, [new_words])

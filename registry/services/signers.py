@@ -8,7 +8,17 @@ from django.db.models import Q
 from django.utils import timezone
 
 from registry import permissions
-from registry.models import MEANINGS, ROLE_SECTIONS, SIDES, Delegation, Membership, Person, Review, Role, granted
+from registry.models import (
+    MEANINGS,
+    ROLE_SECTIONS,
+    SIDES,
+    Delegation,
+    Membership,
+    Person,
+    Review,
+    Role,
+    filter_by_permission,
+)
 
 
 @dataclass(frozen=True, slots=True)
@@ -43,52 +53,58 @@ class Signers:
     @property
     def names(self) -> str:
         """The names of the users."""
-        return ", ".join(each.name for each in self.people)
+        return ", ".join(person.name for person in self.people)
 
 
-def signers(review: Review, roles: Iterable[Role]) -> list[Signers]:
+def list_signers(review: Review, roles: Iterable[Role]) -> list[Signers]:
     """Return who can sign each of these roles, in their order. The review may be an unsaved preview."""
     integration, author = review.integration, review.submitted_by
     teams = {role: review.find_teams_to_sign(role) for role in SIDES if role in review.minimums}
     groups = review.requirement.get("teams", {})
     all_teams = set().union(*teams.values(), *(group["teams"] for role in groups for group in groups[role]))
     memberships = Membership.objects.filter(Q(is_lead=True, team__slug__in=all_teams) | Q(team__is_platform=True))
-    members = [each for each in memberships.select_related("person", "team") if _may_sign(each.person, author)]
-    platform = (each.person for each in members if each.team.is_platform)
-    wrote = permissions.contributions_since_approval(integration).values("person")
-    approvers = Person.objects.filter(granted("approve_revision"), is_active=True)
-    approvers = approvers.exclude(pk__in=wrote).exclude(pk=author.pk).distinct().order_by("username")
-    found = {
+    members = [
+        membership
+        for membership in memberships.select_related("person", "team")
+        if _may_sign(membership.person, author)
+    ]
+    platform = (member.person for member in members if member.team.is_platform)
+    contributors = permissions.select_contributions_since_approval(integration).values("person")
+    approvers = Person.objects.filter(filter_by_permission("approve_revision"), is_active=True)
+    approvers = approvers.exclude(pk__in=contributors).exclude(pk=author.pk).distinct().order_by("username")
+    by_role = {
         Role.AUTHOR: Signers(Role.AUTHOR, (author,)),
-        **{role: _of_side(role, teams[role], groups.get(role, ()), members) for role in teams},
-        Role.PLATFORM: _found(
+        **{role: _build_side_signers(role, teams[role], groups.get(role, ()), members) for role in teams},
+        Role.PLATFORM: _build_signers(
             Role.PLATFORM, platform, "No platform team has members, or the author is its only member."
         ),
-        Role.APPROVER: _found(Role.APPROVER, approvers, "Every approver has edited it."),
+        Role.APPROVER: _build_signers(Role.APPROVER, approvers, "Every approver has edited it."),
     }
-    asked = set(roles)
-    return [each for role, each in found.items() if role in asked]
+    requested_roles = set(roles)
+    return [signers for role, signers in by_role.items() if role in requested_roles]
 
 
-def signed_names(review: Review) -> frozenset[int]:
+def get_signed_ids(review: Review) -> frozenset[int]:
     """Return the ids of all users named on the review: those who signed, and those for whom they signed. Nobody can
     sign twice.
     """
-    standing = [each for each in review.sign_offs.all() if each.voided_at is None]
-    return frozenset(key for each in standing for key in (each.person_id, each.authority_id))
+    sign_offs = [sign_off for sign_off in review.sign_offs.all() if sign_off.voided_at is None]
+    return frozenset(key for sign_off in sign_offs for key in (sign_off.person_id, sign_off.authority_id))
 
 
-def deputies(people: Iterable[Person]) -> dict[int, Person]:
+def find_deputies(people: Iterable[Person]) -> dict[int, Person]:
     """Map the id of each absent user to their current delegate."""
-    given = Delegation.objects.in_force(timezone.now()).filter(holder__in=list(people), delegate__is_active=True)
-    return {each.holder_id: each.delegate for each in given.select_related("delegate")}
+    delegations = Delegation.objects.in_force(timezone.now()).filter(holder__in=list(people), delegate__is_active=True)
+    return {delegation.holder_id: delegation.delegate for delegation in delegations.select_related("delegate")}
 
 
 def _may_sign(person: Person, author: Person) -> bool:
     return person.is_active and person.pk != author.pk
 
 
-def _of_side(role: Role, teams: set[str], groups: Iterable[dict[str, Any]], members: list[Membership]) -> Signers:
+def _build_side_signers(
+    role: Role, teams: set[str], groups: Iterable[dict[str, Any]], members: list[Membership]
+) -> Signers:
     gap = f"The record names no team for the {SIDES[role]}."
     if teams:
         gap = f"No one leads {', '.join(sorted(teams))}, or only the author does."
@@ -96,13 +112,13 @@ def _of_side(role: Role, teams: set[str], groups: Iterable[dict[str, Any]], memb
     for group in groups:
         names = ", ".join(lead.name for lead in _list_leads(group["teams"], members))
         team_groups.append(TeamGroup(group["teams"], group["reason"], names))
-    return replace(_found(role, _list_leads(teams, members), gap), groups=tuple(team_groups))
+    return replace(_build_signers(role, _list_leads(teams, members), gap), groups=tuple(team_groups))
 
 
 def _list_leads(teams: Collection[str], members: list[Membership]) -> list[Person]:
     return list(dict.fromkeys(member.person for member in members if member.is_lead and member.team.slug in teams))
 
 
-def _found(role: Role, people: Iterable[Person], gap: str) -> Signers:
-    found = tuple(dict.fromkeys(people))
-    return Signers(role, found, "" if found else gap)
+def _build_signers(role: Role, people: Iterable[Person], gap: str) -> Signers:
+    unique_people = tuple(dict.fromkeys(people))
+    return Signers(role, unique_people, "" if unique_people else gap)

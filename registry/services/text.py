@@ -11,47 +11,47 @@ MAX_LINE_LENGTH = 200
 MAX_PROSE_LENGTH = 20_000
 MAX_REMARK_LENGTH = 500
 _UNPRINTABLE = re.compile("[\x00-\x08\x0b\x0c\x0e-\x1f\x7f\ud800-\udfff]")
-_UNKEEPABLE = re.compile("[\x00\ud800-\udfff]")
+_UNSTORABLE = re.compile("[\x00\ud800-\udfff]")
 
 
-class Reading:
+class Validator:
     """Validates several fields, and reports all problems together."""
 
     def __init__(self) -> None:
         self.problems: list[Problem] = []
 
-    def refuse(self, path: str, message: str, fix: str) -> None:
+    def add_error(self, path: str, message: str, fix: str) -> None:
         self.problems.append(Problem(path, message, fix))
 
     def line(self, path: str, value: str, *, max_length: int = MAX_LINE_LENGTH, required: bool = True) -> str:
         """Validate a single line of text, and strip surrounding whitespace."""
-        text = self.prose(path, value, max_length=max_length, required=required)
+        text = self.clean_text(path, value, max_length=max_length, required=required)
         if "\n" in text or "\t" in text:
-            self.refuse(path, "must be one line", "Write it without line breaks.")
-        elif said := describe_hidden(text):
-            self.refuse(path, f"holds {said}", "Delete it, or type the text again.")
+            self.add_error(path, "must be one line", "Write it without line breaks.")
+        elif hidden_characters := describe_hidden(text):
+            self.add_error(path, f"holds {hidden_characters}", "Delete it, or type the text again.")
         return text
 
-    def prose(self, path: str, value: str, *, max_length: int = MAX_PROSE_LENGTH, required: bool = True) -> str:
+    def clean_text(self, path: str, value: str, *, max_length: int = MAX_PROSE_LENGTH, required: bool = True) -> str:
         """Validate text with any number of lines, and strip surrounding whitespace."""
         text = value.replace("\r\n", "\n").replace("\r", "\n").strip()
         if required and not text:
-            self.refuse(path, "is missing", "Write a few words.")
+            self.add_error(path, "is missing", "Write a few words.")
         if len(text) > max_length:
-            self.refuse(path, f"is longer than {max_length:,} characters", "Shorten it.")
+            self.add_error(path, f"is longer than {max_length:,} characters", "Shorten it.")
         if _UNPRINTABLE.search(text):
-            self.refuse(path, "contains a character that cannot be displayed", "Remove that character.")
+            self.add_error(path, "contains a character that cannot be displayed", "Remove that character.")
         return text
 
     def slug(self, path: str, value: str, *, reserved: frozenset[str] = frozenset()) -> str:
         """Validate a name that is used in URLs."""
         text = value.strip()
         if not is_slug(text):
-            self.refuse(
+            self.add_error(
                 path, "is not a valid name", "Use lower-case letters, digits, dots and hyphens, such as payments-api."
             )
         elif text in reserved:
-            self.refuse(path, "is reserved", "Choose another name.")
+            self.add_error(path, "is reserved", "Choose another name.")
         return text
 
     def done(self) -> None:
@@ -60,26 +60,26 @@ class Reading:
             raise Invalid(self.problems)
 
 
-def remark(path: str, value: str) -> str:
+def clean_remark(path: str, value: str) -> str:
     """Validate the optional one-line note on an operation. Raises Invalid."""
-    reading = Reading()
-    text = reading.line(path, value, max_length=MAX_REMARK_LENGTH, required=False)
-    reading.done()
+    validator = Validator()
+    text = validator.line(path, value, max_length=MAX_REMARK_LENGTH, required=False)
+    validator.done()
     return text
 
 
-def browsed(value: str) -> str:
+def normalize_like_browser(value: str) -> str:
     """Return the text as a browser submits it from an unchanged form: with normalized line breaks, and without
     unsupported characters.
     """
-    return _UNKEEPABLE.sub("\ufffd", value.replace("\r\n", "\n").replace("\r", "\n"))
+    return _UNSTORABLE.sub("\ufffd", value.replace("\r\n", "\n").replace("\r", "\n"))
 
 
-def is_keepable(value: str) -> bool:
+def is_storable(value: str) -> bool:
     """Whether the text can be displayed and stored unchanged."""
-    return not _UNKEEPABLE.search(value)
+    return not _UNSTORABLE.search(value)
 
 
-def fitted(value: str, max_length: int) -> str:
+def truncate(value: str, max_length: int) -> str:
     """Make any text fit for the database: replace unsupported characters, and limit the length."""
-    return _UNKEEPABLE.sub("\ufffd", value[:max_length])
+    return _UNSTORABLE.sub("\ufffd", value[:max_length])

@@ -132,7 +132,7 @@ def alerts_of(given: argparse.Namespace, folder: Path, said: Said) -> Iterator[N
     def tell(found: alerting.Notification) -> None:
         said.put(("alert", f"{found.status} for {found.receiver}: {found.summary}"))
 
-    files = {each.name: "".join(each.write(designs.subjects())) for each in RENDERINGS}
+    files = {each.name: "".join(each.write(designs.iter_subjects())) for each in RENDERINGS}
     with (
         issued_to_administrator() as token,
         alerting.alerting(

@@ -142,7 +142,7 @@ def next_review(approved: Integration, ann: Person, *, total_ms: int) -> Review:
     document = json.loads(json.dumps(draft.document))
     document["contracts"][0]["policy"]["timeouts"]["total_ms"] = total_ms
     saved = revisions.save(draft, document, by=ann, if_match=draft.etag)
-    problems = [each for each in revisions.findings(saved) if each.severity != "hint"]
+    problems = [each for each in revisions.list_findings(saved) if each.severity != "hint"]
     notes = {each.key: "It is a test." for each in problems}
     return submitting.submit(saved, by=ann, if_match=saved.etag, change_note="Next", justifications=notes)
 

@@ -220,9 +220,9 @@ def test_the_board_has_an_instance_in_each_state_and_something_to_do(db: None) -
     load()
     payments = Integration.objects.get(slug="orders-to-payments")
     production = Release.objects.filter(integration=payments).in_force().get(environment__slug="production")
-    states = board.of([production])[payments.pk, production.environment_id].counts
+    states = board.count_uptake([production])[payments.pk, production.environment_id].counts
     assert states == {"on": 1, "behind": 1, "refused": 1, "silent": 1, "unknown": 1}
-    [traffic] = board.traffic(payments, production.environment)
+    [traffic] = board.load_traffic(payments, production.environment)
     assert traffic.contract == "payments-api"
     assert sum(bool(minute["calls"]) for minute in traffic.minutes) >= 58
     assert Override.objects.running().get().integration.slug == "orders-to-stock"

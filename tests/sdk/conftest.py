@@ -71,7 +71,7 @@ class Change:
         return self.submit(draft)
 
     def submit(self, draft: Revision) -> float:
-        reasons = {each.key: "As agreed." for each in revisions.findings(draft)}
+        reasons = {each.key: "As agreed." for each in revisions.list_findings(draft)}
         self.sign(
             submitting.submit(draft, by=self.ann, if_match=draft.etag, change_note="As tried", justifications=reasons)
         )

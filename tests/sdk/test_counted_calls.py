@@ -18,5 +18,5 @@ def test_calls_that_succeed_after_a_retry_use_no_error_budget(
     total = TrafficTotal.objects.get()
     assert (total.calls, total.failures, total.attempts, total.failed_attempts) == (3, 0, 5, 2)
     assert sum(total.latency[:-1]) == 3
-    [performance] = service_levels.by_environment(change.integration).values()
+    [performance] = service_levels.load_by_environment(change.integration).values()
     assert (performance.attempted, performance.failed) == (3, 0)

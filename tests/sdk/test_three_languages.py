@@ -34,12 +34,12 @@ def demo(registry_url: str, provider: Provider) -> Iterator[None]:
         process.terminate()
 
 
-def on_the_board(change: Change, expected: dict[Revision, int]) -> list[board.Line]:
+def on_the_board(change: Change, expected: dict[Revision, int]) -> list[board.InstanceStatus]:
     """Wait until so many instances are up to date with each version."""
     deadline = time.monotonic() + 300
     while True:
         release = change.newest()
-        lines = board.lines(change.integration, release.environment, release)
+        lines = board.list_instance_statuses(change.integration, release.environment, release)
         found = Counter(each.report.content_hash for each in lines if each.state == "on")
         if found == {revision.content_hash: count for revision, count in expected.items()}:
             return lines

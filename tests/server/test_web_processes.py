@@ -157,6 +157,6 @@ def test_an_override_ends_on_time_while_no_worker_runs(site, approved, oncall, w
     without_triggers(f"UPDATE registry_override SET {earlier}")
     site.start_web()
     wait_until(lambda: Override.objects.get(pk=made.pk).ended_at is not None)
-    served = releases.in_force(approved, place)
+    served = releases.get_in_force(approved, place)
     assert served
     assert served.kind == "override_ended"

@@ -22,7 +22,7 @@ from registry.errors import Conflict
 from registry.models import DeadLetter, PayloadEdit, Person
 from registry.services import locks
 from registry.services.audit import events
-from registry.services.text import MAX_REMARK_LENGTH, Reading, browsed, fitted
+from registry.services.text import MAX_REMARK_LENGTH, Validator, normalize_like_browser, truncate
 
 ORIGINAL = 0
 """The base of an edit that starts from the original message."""
@@ -68,8 +68,12 @@ def start(letter: DeadLetter, *, base: int | None = None, by: Person) -> Start:
 def against(theirs: Start, body: str | None, headers: Sequence[tuple[str, str]]) -> EditDiff:
     """Compare unsaved input with another edit."""
     named = tuple(ShownHeader(each.name, each.value) for each in theirs.headers)
-    shown = replace(theirs.shown, body=browsed(theirs.shown.body), headers=named)
-    return edit_diff.typed(shown, body and browsed(body), [(browsed(name), browsed(value)) for name, value in headers])
+    shown = replace(theirs.shown, body=normalize_like_browser(theirs.shown.body), headers=named)
+    return edit_diff.typed(
+        shown,
+        body and normalize_like_browser(body),
+        [(normalize_like_browser(name), normalize_like_browser(value)) for name, value in headers],
+    )
 
 
 def require_editable(letter: DeadLetter) -> None:
@@ -96,9 +100,9 @@ def edit(
     `base` is the edit the user started from, and `seen` the newest edit the user has seen.
     """
     permissions.require_letter_editor(by)
-    reading = Reading()
+    reading = Validator()
     reason = reading.line("reason", reason, max_length=MAX_REMARK_LENGTH)
-    locks.integration(letter.source.integration_id)
+    locks.lock_integration(letter.source.integration_id)
     held = DeadLetter.objects.select_for_update(no_key=True).get(pk=letter.pk)
     held.source = letter.source
     require_editable(held)
@@ -128,7 +132,7 @@ def edit(
         reason=reason,
         wire_id=wire_id,
         schema_problem=_schema_problem(held, after),
-        summary=fitted(edit_diff.between(begun.original, after, mask.names).summary, 300),
+        summary=truncate(edit_diff.between(begun.original, after, mask.names).summary, 300),
         **payloads.closed(held, after.body, after.headers),
     )
     told = {
@@ -200,4 +204,4 @@ def _schema_problem(letter: DeadLetter, after: Opened) -> str | None:
 
 def _changed(before: Headers, after: Headers) -> list[str]:
     was, now = ({name: masking.text(value) for name, value in each} for each in (before, after))
-    return sorted(fitted(name, 300) for name in was.keys() | now.keys() if was.get(name) != now.get(name))
+    return sorted(truncate(name, 300) for name in was.keys() | now.keys() if was.get(name) != now.get(name))

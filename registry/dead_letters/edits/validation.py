@@ -17,7 +17,7 @@ from registry.dead_letters.masking import HIDDEN, Mask, Shown, ShownHeader
 from registry.dead_letters.parsing import CONTENT_TYPE, ID, TYPE
 from registry.dead_letters.payloads import Opened
 from registry.record.findings import InvalidRecord
-from registry.services.text import Reading, browsed, is_keepable
+from registry.services.text import Validator, is_storable, normalize_like_browser
 
 MAX_BODY_SIZE = 1_000_000
 MAX_HEADERS = 200
@@ -61,14 +61,14 @@ def is_locked(name: str) -> bool:
 def field(value: Value, shown: ShownHeader) -> ShownField:
     locked = is_locked(shown.name)
     because = "is locked" if locked else _fixed_header(shown.name, value)
-    return ShownField(browsed(shown.name), browsed(shown.value), because, locked)
+    return ShownField(normalize_like_browser(shown.name), normalize_like_browser(shown.value), because, locked)
 
 
 def fixed_body(shown: Shown) -> str:
     """Return why the body can't be edited as text, or ""."""
     if shown.form == "hidden":
         return "is hidden as a whole"
-    if shown.form == "bytes" or not is_keepable(shown.body):
+    if shown.form == "bytes" or not is_storable(shown.body):
         return "is not text"
     return "is too long to be changed here" if shown.is_cut else ""
 
@@ -78,23 +78,23 @@ def _fixed_header(name: str, value: Value) -> str:
     if isinstance(value, dict | list):
         return "is a table"
     is_text = not isinstance(value, bytes) or masking.is_text(value)
-    return "" if is_text and is_keepable(masking.text(value)) and is_keepable(name) else "is not text"
+    return "" if is_text and is_storable(masking.text(value)) and is_storable(name) else "is not text"
 
 
 def text(body: bytes | str) -> str:
-    return browsed(body.decode(errors="replace") if isinstance(body, bytes) else body)
+    return normalize_like_browser(body.decode(errors="replace") if isinstance(body, bytes) else body)
 
 
-def body(reading: Reading, before: bytes, given: str, mask: Mask, is_new_event: bool) -> bytes:
+def body(reading: Validator, before: bytes, given: str, mask: Mask, is_new_event: bool) -> bytes:
     if len(given.encode()) > MAX_BODY_SIZE:
-        reading.refuse("body", f"is longer than {MAX_BODY_SIZE:,} bytes", "Shorten it.")
+        reading.add_error("body", f"is longer than {MAX_BODY_SIZE:,} bytes", "Shorten it.")
         return before
     mask = mask.bind(Opened(before))
     seen, plain = masking.shown(Opened(before), mask), before.decode(errors="replace")
-    if given in (browsed(seen.body), browsed(plain)):
+    if given in (normalize_like_browser(seen.body), normalize_like_browser(plain)):
         return before
     if why := fixed_body(seen):
-        reading.refuse("body", why, "Leave it as it is; headers may be changed.")
+        reading.add_error("body", why, "Leave it as it is; headers may be changed.")
         return before
     try:
         old = masking.parsed(before)
@@ -103,24 +103,24 @@ def body(reading: Reading, before: bytes, given: str, mask: Mask, is_new_event: 
     return _json(reading, before, old, given, mask, is_new_event)
 
 
-def _json(reading: Reading, before: bytes, old: Any, given: str, mask: Mask, is_new_event: bool) -> bytes:
+def _json(reading: Validator, before: bytes, old: Any, given: str, mask: Mask, is_new_event: bool) -> bytes:
     try:
         new = masking.parsed(given.encode())
     except InvalidRecord as refused:
-        reading.refuse("body", f"is not JSON: {refused.problems[0].message}", refused.problems[0].fix)
+        reading.add_error("body", f"is not JSON: {refused.problems[0].message}", refused.problems[0].fix)
         return given.encode()
     made = Unmasking(new, old, mask) if mask else None
     for path in made.lost if made else ():
-        reading.refuse(path, "refers to a value that doesn't exist", "Enter the value, or leave the list unchanged.")
+        reading.add_error(path, "refers to a value that doesn't exist", "Enter the value, or leave the list unchanged.")
     new = made.value if made else new
     now = new if isinstance(new, dict) else {}
     for name in ENVELOPE if _is_event(old) else ():
         if now.get(name) != old.get(name) and not (name == "id" and is_new_event):
-            reading.refuse(f"body.{name}", "is locked: it identifies the event", "Leave it unchanged.")
+            reading.add_error(f"body.{name}", "is locked: it identifies the event", "Leave it unchanged.")
     return exact_json.rewrite(before, new)
 
 
-def check_encoding(reading: Reading, before: bytes, after: Opened) -> None:
+def check_encoding(reading: Validator, before: bytes, after: Opened) -> None:
     """Refuse characters that would be written as UTF-8 into a body that is labelled with another encoding."""
     if not before.isascii() or after.body.isascii():
         return
@@ -128,7 +128,7 @@ def check_encoding(reading: Reading, before: bytes, after: Opened) -> None:
     encoding = charset[1] if charset else first(after.headers, "amqp:content_encoding")
     with suppress(LookupError, ValueError):
         if codecs.lookup(encoding).name != "utf-8":
-            reading.refuse("body", f"is labelled as {encoding}, but edits are UTF-8", "Use only ASCII characters.")
+            reading.add_error("body", f"is labelled as {encoding}, but edits are UTF-8", "Use only ASCII characters.")
 
 
 def _with_line_ends_of(before: str, given: str) -> str:
@@ -147,15 +147,20 @@ def _with_line_ends_of(before: str, given: str) -> str:
     return "".join(line + end for line, end in zip_longest(new, [*first, *between, *last], fillvalue=""))
 
 
-def headers(reading: Reading, before: Headers, given: Sequence[tuple[str, str]], mask: Mask) -> Headers:
+def headers(reading: Validator, before: Headers, given: Sequence[tuple[str, str]], mask: Mask) -> Headers:
     if len(given) > max(MAX_HEADERS, len(before)):
-        reading.refuse("headers", f"are more than {MAX_HEADERS}", "Leave some out.")
+        reading.add_error("headers", f"are more than {MAX_HEADERS}", "Leave some out.")
         return before
     shown = masking.shown(Opened(b"", before), mask).headers
-    left = [(each, browsed(was.name), browsed(was.value)) for each, was in zip(before, shown, strict=True)]
+    left = [
+        (each, normalize_like_browser(was.name), normalize_like_browser(was.value))
+        for each, was in zip(before, shown, strict=True)
+    ]
     kept: list[tuple[str, Value] | None] = []
     for name, value in given:
-        same = next((each for each in left if each[1:] == (browsed(name), browsed(value))), None)
+        same = next(
+            (each for each in left if each[1:] == (normalize_like_browser(name), normalize_like_browser(value))), None
+        )
         if same:
             left.remove(same)
         kept.append(same[0] if same else None)
@@ -164,21 +169,21 @@ def headers(reading: Reading, before: Headers, given: Sequence[tuple[str, str]],
         for (name, value), same in zip(given, kept, strict=True)
     ]
     for name in sorted({name for (name, _), *_ in left if is_locked(name)} - {each for each, _ in after}):
-        reading.refuse(f"headers.{name}", "is locked", "Leave it unchanged.")
+        reading.add_error(f"headers.{name}", "is locked", "Leave it unchanged.")
     return tuple(after)
 
 
-def _header(reading: Reading, name: str, value: str, left: Sequence[tuple[str, Value]]) -> tuple[str, Value]:
+def _header(reading: Validator, name: str, value: str, left: Sequence[tuple[str, Value]]) -> tuple[str, Value]:
     """Return a header that is new, or that replaces one of the headers in `left`."""
     name = reading.line("headers", name, max_length=300)
     was = next((old for each, old in left if each == name), "")
     if is_locked(name):
-        reading.refuse(f"headers.{name}", "is locked", "Leave it unchanged.")
+        reading.add_error(f"headers.{name}", "is locked", "Leave it unchanged.")
     elif HIDDEN in value:
-        reading.refuse(f"headers.{name}", "refers to a value that doesn't exist", "Write the value.")
+        reading.add_error(f"headers.{name}", "refers to a value that doesn't exist", "Write the value.")
     elif why := _fixed_header(name, was):
-        reading.refuse(f"headers.{name}", why, "Leave it unchanged, or remove it.")
-    return name, _like(was, reading.prose(f"headers.{name}", value, max_length=20_000, required=False))
+        reading.add_error(f"headers.{name}", why, "Leave it unchanged, or remove it.")
+    return name, _like(was, reading.clean_text(f"headers.{name}", value, max_length=20_000, required=False))
 
 
 def _like(was: Value, text: str) -> Value:

@@ -17,7 +17,7 @@ from registry.dead_letters.brokers.base import (
 from registry.dead_letters.origins import Origin
 from registry.dead_letters.payloads import Opened
 from registry.models import DeadLetterSource
-from registry.services.text import fitted
+from registry.services.text import truncate
 
 MAX_DIFFERENCES = 20
 MAX_NAME_LENGTH = 100
@@ -71,7 +71,7 @@ def _describe_kafka(source: DeadLetterSource, payload: Opened, origin: Origin) -
 
 
 def _describe_nats(headers: Headers, message_id: str) -> Iterator[str]:
-    if "\ufffd" in message_id or fitted(message_id, MAX_ID_LENGTH) != message_id:
+    if "\ufffd" in message_id or truncate(message_id, MAX_ID_LENGTH) != message_id:
         yield f"The header Nats-Msg-Id is changed, because it is not text of up to {MAX_ID_LENGTH} characters."
     for name, value in headers:
         if isinstance(value, bytes):
@@ -82,7 +82,7 @@ def _describe_nats(headers: Headers, message_id: str) -> Iterator[str]:
 
 def _describe_rabbitmq(source: DeadLetterSource, headers: Headers, origin: Origin) -> Iterator[str]:
     if unread := first(headers, AMQP_UNREAD):
-        yield f"The client can't read {fitted(unread, MAX_NAME_LENGTH)}, so the message will be refused."
+        yield f"The client can't read {truncate(unread, MAX_NAME_LENGTH)}, so the message will be refused."
     types = dict(headers).get(AMQP_TYPES)
     for name, header_type in types.items() if isinstance(types, dict) else ():
         if header_type == INEXACT:
@@ -118,5 +118,5 @@ def _describe_sqs(headers: Headers) -> Iterator[str]:
 
 def _label(name: str) -> str:
     if name.startswith("amqp:"):
-        return f"The property {fitted(name.removeprefix('amqp:'), MAX_NAME_LENGTH)}"
-    return f"The header {fitted(name, MAX_NAME_LENGTH)}"
+        return f"The property {truncate(name.removeprefix('amqp:'), MAX_NAME_LENGTH)}"
+    return f"The header {truncate(name, MAX_NAME_LENGTH)}"

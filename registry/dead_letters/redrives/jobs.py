@@ -15,10 +15,10 @@ from registry.dead_letters.redrives.plan import make_plan
 from registry.dead_letters.redrives.route import route_of
 from registry.dead_letters.redrives.selector import Selector
 from registry.errors import Conflict, NotAllowed
-from registry.models import DeadLetter, DeadLetterSource, Person, RedriveItem, RedriveJob, granted
+from registry.models import DeadLetter, DeadLetterSource, Person, RedriveItem, RedriveJob, filter_by_permission
 from registry.services import locks, outbox
 from registry.services.audit import events
-from registry.services.text import MAX_REMARK_LENGTH, Reading, remark
+from registry.services.text import MAX_REMARK_LENGTH, Validator, clean_remark
 
 TASK = "registry.tasks.drive_redrives"
 MAX_RATE = 60_000
@@ -73,15 +73,15 @@ def draft(
     """Create a redrive with its current plan, but don't start it. The same idempotency key returns the same redrive."""
     permissions.require_redriver(by)
     selector = selector if isinstance(selector, Selector) else Selector.read(selector, by=by)
-    reading = Reading()
+    reading = Validator()
     reason = reading.line("reason", reason, max_length=MAX_REMARK_LENGTH)
     key = reading.line("idempotency_key", idempotency_key, max_length=MAX_KEY_LENGTH)
     override_reason = reading.line("override_reason", override_reason, max_length=MAX_REMARK_LENGTH, required=False)
     if isinstance(stop_percent, bool) or not 1 <= stop_percent <= 100:
-        reading.refuse("stop_percent", "is not a percentage", "Write 1 to 100 per cent.")
+        reading.add_error("stop_percent", "is not a percentage", "Write 1 to 100 per cent.")
     _check_rate(reading, source, rate_per_minute)
     reading.done()
-    source.integration = locks.integration(source.integration_id)
+    source.integration = locks.lock_integration(source.integration_id)
     if made := RedriveJob.objects.filter(idempotency_key=key).first():
         return _same(made, source, selector)
     plan = make_plan(source, selector, by=by, rate_per_minute=rate_per_minute, sends_forbidden=bool(override_reason))
@@ -112,7 +112,7 @@ def begin(source: DeadLetterSource, selector: Selector, *, by: Person, **given: 
 
 def seconds(job: RedriveJob) -> QuerySet[Person]:
     """Select the users who may approve the redrive; see `permissions.may_second`."""
-    may = granted("redrive_letters") | granted("approve_revision")
+    may = filter_by_permission("redrive_letters") | filter_by_permission("approve_revision")
     return Person.objects.filter(may, is_active=True).exclude(pk=job.requested_by_id).distinct().order_by("username")
 
 
@@ -137,7 +137,7 @@ def start(job: RedriveJob, *, by: Person) -> RedriveJob:
 @transaction.atomic
 def approve(job: RedriveJob, *, by: Person, note: str = "") -> RedriveJob:
     """Approve the redrive as the second user."""
-    note = remark("note", note)
+    note = clean_remark("note", note)
     held = _held(job)
     permissions.require_redrive_approver(by, held)
     _require(held, State.AWAITING_APPROVAL)
@@ -152,7 +152,7 @@ def pause(job: RedriveJob, *, why: str = "", by: Person) -> RedriveJob:
     always safe.
     """
     held = _acted_on(job, by)
-    why = remark("why", why) or f"By {by.name}, without a reason."
+    why = clean_remark("why", why) or f"By {by.name}, without a reason."
     _require(held, *MOVING)
     halt(held, why, by=by)
     return held
@@ -161,7 +161,7 @@ def pause(job: RedriveJob, *, why: str = "", by: Person) -> RedriveJob:
 @transaction.atomic
 def resume(job: RedriveJob, *, by: Person, note: str = "") -> RedriveJob:
     """Continue a paused redrive. Failures before this point no longer count towards the stop limit."""
-    note = remark("note", note)
+    note = clean_remark("note", note)
     held = _acted_on(job, by)
     _require(held, State.PAUSED)
     if why := route_of(held.source).refusal:
@@ -258,7 +258,7 @@ def tell(kind: str, held: RedriveJob, *, by: Person | None, **more: Any) -> None
 
 def ring() -> None:
     """Wake a worker at once, instead of at its next regular run."""
-    outbox.ring(TASK)
+    outbox.wake_worker(TASK)
 
 
 def _same(made: RedriveJob, source: DeadLetterSource, selector: Selector) -> RedriveJob:
@@ -273,17 +273,17 @@ def _asked(kept: Mapping[str, Any]) -> dict[str, Any]:
     return {name: value for name, value in kept.items() if name not in moments}
 
 
-def _check_rate(reading: Reading, source: DeadLetterSource, rate: int | None) -> None:
+def _check_rate(reading: Validator, source: DeadLetterSource, rate: int | None) -> None:
     limit = route_of(source).limit
     most = limit[0] if limit else MAX_RATE
     if rate is not None and (isinstance(rate, bool) or not 1 <= rate <= most):
         whose = f", as {limit[1]} allows" if limit else ""
-        reading.refuse("rate_per_minute", "is out of range", f"Write 1 to {most:,} messages per minute{whose}.")
+        reading.add_error("rate_per_minute", "is out of range", f"Write 1 to {most:,} messages per minute{whose}.")
 
 
 def _held(job: RedriveJob) -> RedriveJob:
     """Return the redrive, locked after its integration."""
-    integration = locks.integration(job.source.integration_id)
+    integration = locks.lock_integration(job.source.integration_id)
     found = RedriveJob.objects.select_for_update(no_key=True, of=("self",))
     held = found.select_related("source__broker__environment", "requested_by").get(pk=job.pk)
     held.source.integration = integration
@@ -301,7 +301,7 @@ def _require(held: RedriveJob, *states: str) -> None:
 
 
 def _reason(why: str) -> str:
-    reading = Reading()
+    reading = Validator()
     why = reading.line("why", why, max_length=MAX_REMARK_LENGTH)
     reading.done()
     return why

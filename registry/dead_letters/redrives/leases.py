@@ -69,7 +69,7 @@ def _lease_s() -> float:
 def take(job_pk: int) -> Lease | None:
     now = timezone.now()
     ends = time.monotonic() + _lease_s()
-    free = RedriveJob.objects.moving().free(now).filter(pk=job_pk)
+    free = RedriveJob.objects.needing_worker().without_lease(now).filter(pk=job_pk)
     if not free.update(lease_until=now + timedelta(seconds=_lease_s()), fence=F("fence") + 1):
         return None
     job = RedriveJob.objects.select_related("source__integration", "source__broker__environment").get(pk=job_pk)

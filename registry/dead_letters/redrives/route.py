@@ -141,7 +141,7 @@ class Route:
 
     def breakers(self) -> dict[str, list[Breaker]]:
         """The circuit breakers of the contracts, as reported by the instances."""
-        found = board.breakers(self.source.integration, self.source.broker.environment)
+        found = board.load_breakers(self.source.integration, self.source.broker.environment)
         return {each.name: found[each.name] for each in self.contracts if each.name and each.name in found}
 
     def open_breaker(self) -> str:
@@ -193,7 +193,7 @@ class Route:
 
 def route_of(source: DeadLetterSource) -> Route:
     """Return the current route of a source."""
-    release = releases.in_force(source.integration, source.broker.environment)
+    release = releases.get_in_force(source.integration, source.broker.environment)
     return Route(source, release, release.revision.record if release else DesignRecord())
 
 

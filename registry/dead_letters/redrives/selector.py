@@ -15,10 +15,20 @@ from psycopg.errors import QueryCanceled
 
 from registry.dead_letters import sources
 from registry.errors import Invalid
-from registry.models import ME, NOBODY, DeadLetter, DeadLetterSource, LetterWords, Page, Person, keyset, keyset_sought
-from registry.models.letters import SAID, DeadLetterQuerySet
+from registry.models import (
+    ME,
+    NOBODY,
+    DeadLetter,
+    DeadLetterSource,
+    LetterWords,
+    Page,
+    Person,
+    paginate,
+    paginate_search,
+)
+from registry.models.letters import SEARCH_TEXT, DeadLetterQuerySet
 from registry.record.findings import Problem
-from registry.services.text import Reading
+from registry.services.text import Validator
 
 MAX_NAMED = 1_000
 """The maximum number of messages that can be selected one by one."""
@@ -65,9 +75,9 @@ class Selector:
         """Parse a selector from JSON, as stored with a redrive. With `by`, an `age` is converted to times, and ME to
         the user's name. Raises Invalid.
         """
-        reading = Reading()
+        reading = Validator()
         for name in given.keys() - cls.__dataclass_fields__.keys():
-            reading.refuse(name, "is not a filter for dead letters", "Remove it.")
+            reading.add_error(name, "is not a filter for dead letters", "Remove it.")
         age = str(given.get("age") or "")
         younger, older = _aged(reading, age) if by else (None, None)
         since, until = (_moment(reading, name, given.get(name)) for name in ("since", "until"))
@@ -95,14 +105,14 @@ class Selector:
 
     def known_to(self, source: DeadLetterSource) -> Self:
         """Return the selector if the source stores the fields it filters by. Raises Invalid."""
-        known, reading = sources.searched_by(source), Reading()
+        known, reading = sources.searched_by(source), Validator()
         for name in self.facts.keys() - set(known):
             fix = (
                 f"Choose {' or '.join(known)}."
                 if known
                 else "The source's owner chooses the searchable fields and headers."
             )
-            reading.refuse(f"facts.{name}", "is not searchable", fix)
+            reading.add_error(f"facts.{name}", "is not searchable", fix)
         reading.done()
         return self
 
@@ -125,12 +135,14 @@ class Selector:
         sought += ["group"] if self.group and not state else []
         sought += ["assignee"] if self.assignee == NOBODY else []
         if not sought:
-            return keyset(rows, order="-died_at", cursor=cursor, size=size)
+            return paginate(rows, order="-died_at", cursor=cursor, size=size)
         self._refuse_short()
         seen, found = self._equal() & self._said(), self._equal() & self._found(source)
         fix = "Add a time range or a state."
         with in_time(MAX_MS, Problem(sought[0], "matches too many old messages", fix)):
-            return keyset_sought(rows, seen=seen, found=found, order="-died_at", cursor=cursor, size=size)
+            return paginate_search(
+                rows, scan_condition=seen, index_condition=found, order="-died_at", cursor=cursor, size=size
+            )
 
     def _refuse_short(self) -> None:
         """Refuse words of one or two letters: the trigram index can't find them, so all messages would be read."""
@@ -141,7 +153,7 @@ class Selector:
         found: DeadLetterQuerySet = DeadLetter.objects.filter(source=source)
         if self.letters:
             found = found.filter(pk__in=self.letters)
-        return found.lying(
+        return found.matching(
             ordering_key=self.ordering_key,
             wire_id=self.wire_id,
             assignee=self.assignee,
@@ -161,7 +173,7 @@ class Selector:
 
     def _said(self) -> Q:
         """Return the condition for `q`, evaluated for each message."""
-        return Q(IContains(SAID, self.q)) if self.q else Q()
+        return Q(IContains(SEARCH_TEXT, self.q)) if self.q else Q()
 
     def _found(self, source: DeadLetterSource) -> Q:
         """Return the condition for `q`, using the search index."""
@@ -169,25 +181,25 @@ class Selector:
         return Q(pk__in=held.values("letter")) if self.q else Q()
 
 
-def _numbers(reading: Reading, given: Any) -> list[int]:
+def _numbers(reading: Validator, given: Any) -> list[int]:
     if not isinstance(given, list | tuple) or not all(type(each) is int and 0 < each < 2**63 for each in given):
-        reading.refuse("letters", "are not numbers of messages", "Send a list of message numbers.")
+        reading.add_error("letters", "are not numbers of messages", "Send a list of message numbers.")
         return []
     if len(given) > MAX_NAMED:
-        reading.refuse("letters", f"are more than {MAX_NAMED:,}", "Choose by a group or a filter instead.")
+        reading.add_error("letters", f"are more than {MAX_NAMED:,}", "Choose by a group or a filter instead.")
     return list(given)
 
 
-def _number(reading: Reading, path: str, given: Any) -> int | None:
+def _number(reading: Validator, path: str, given: Any) -> int | None:
     if given in (None, ""):
         return None
     if type(given) is not int or not 0 < given < 2**63:
-        reading.refuse(path, "is not a number", "Send the number of a group.")
+        reading.add_error(path, "is not a number", "Send the number of a group.")
         return None
     return given
 
 
-def _moment(reading: Reading, path: str, given: Any) -> datetime | None:
+def _moment(reading: Validator, path: str, given: Any) -> datetime | None:
     if not given:
         return None
     try:
@@ -195,7 +207,7 @@ def _moment(reading: Reading, path: str, given: Any) -> datetime | None:
     except ValueError:
         found = None
     if found is None or found.tzinfo is None:
-        reading.refuse(path, "is not a date and time", "Include the time zone, such as 2026-01-31T14:00:00Z.")
+        reading.add_error(path, "is not a date and time", "Include the time zone, such as 2026-01-31T14:00:00Z.")
         return None
     return found
 
@@ -211,24 +223,24 @@ def _fact(text: str, known: list[str]) -> tuple[str, str]:
     return name, text[len(name) + 1 :]
 
 
-def _aged(reading: Reading, given: Any) -> tuple[datetime | None, datetime | None]:
+def _aged(reading: Validator, given: Any) -> tuple[datetime | None, datetime | None]:
     """Return the range of failure times for this age."""
     if not given:
         return None, None
     if given not in AGES:
-        reading.refuse("age", "is not one of the choices", f"Choose {', '.join(AGES)}.")
+        reading.add_error("age", "is not one of the choices", f"Choose {', '.join(AGES)}.")
         return None, None
     _, under, over = AGES[given]
     now = timezone.now()
     return now - under if under else None, now - over if over else None
 
 
-def _facts(reading: Reading, given: Any) -> dict[str, str]:
+def _facts(reading: Validator, given: Any) -> dict[str, str]:
     if not isinstance(given, Mapping):
-        reading.refuse("facts", "are not names with values", "Send an object with names and values.")
+        reading.add_error("facts", "are not names with values", "Send an object with names and values.")
         return {}
     if len(given) > MAX_FACTS:
-        reading.refuse("facts", f"are more than {MAX_FACTS}", "Use fewer.")
+        reading.add_error("facts", f"are more than {MAX_FACTS}", "Use fewer.")
     return {
         str(name): reading.line(f"facts.{name}", str(value), max_length=300)
         for name, value in list(given.items())[:MAX_FACTS]

@@ -37,7 +37,7 @@ from registry.dead_letters.redrives.waves import (
 )
 from registry.errors import kind_and_place
 from registry.models import RedriveItem, RedriveJob
-from registry.services.text import fitted
+from registry.services.text import truncate
 
 log = logging.getLogger(__name__)
 SLICE_S = 4.0
@@ -59,7 +59,11 @@ def drive() -> int:
     sweep()
     presume()
     now = timezone.now()
-    due = RedriveJob.objects.moving().free(now).filter(Q(next_send_at__isnull=True) | Q(next_send_at__lte=now))
+    due = (
+        RedriveJob.objects.needing_worker()
+        .without_lease(now)
+        .filter(Q(next_send_at__isnull=True) | Q(next_send_at__lte=now))
+    )
     return sum(
         _advance_apart(key)
         for key in list(due.order_by(F("next_send_at").asc(nulls_first=True)).values_list("pk", flat=True))
@@ -172,7 +176,7 @@ def _send_all(broker: Broker, claims: Sequence[Claim], lease: Lease) -> list[Tol
             told.append(Told(each, _KNOWN[outcome.sent], _clean_answer(outcome.why, each)))
             stopped = told[-1].why if outcome.sent == Sent.UNKNOWN else ""
         except BrokerError as problem:
-            stopped = fitted(str(problem), MAX_WHY_LENGTH)
+            stopped = truncate(str(problem), MAX_WHY_LENGTH)
             told.append(Told(each, Known.NOT_SENT, stopped))
         except Exception as surprise:
             log.exception("sending failed in a way its client does not speak of")
@@ -186,7 +190,7 @@ def _clean_answer(answer: str, claim: Claim) -> str:
     if not answer:
         return ""
     mask = Mask(claim.attempt.letter.source.masked).bind(Opened(claim.message.body, claim.message.headers))
-    return fitted(mask.redact(answer), MAX_WHY_LENGTH)
+    return truncate(mask.redact(answer), MAX_WHY_LENGTH)
 
 
 _KNOWN = {

@@ -11,7 +11,7 @@ from registry.dead_letters.redrives.leases import Lease, hold
 from registry.dead_letters.redrives.plan import grace
 from registry.models import DeadLetter, DeadLetterSource, RedriveItem, RedriveJob
 from registry.quantities.plurals import format_count
-from registry.services.text import fitted
+from registry.services.text import truncate
 
 BATCH = 50
 WAVES = (1, 11)
@@ -170,12 +170,12 @@ def set_back(lease: Lease, problem: str) -> int:
 @transaction.atomic
 def put_off(job_pk: int, problem: str) -> None:
     """Do the same for a redrive whose lease has ended."""
-    for job in RedriveJob.objects.moving().filter(pk=job_pk).select_for_update(no_key=True):
+    for job in RedriveJob.objects.needing_worker().filter(pk=job_pk).select_for_update(no_key=True):
         _back_off(job, problem)
 
 
 def _back_off(job: RedriveJob, problem: str) -> None:
     job.setbacks = min(job.setbacks + 1, 1_000)
     job.next_send_at = timezone.now() + min(MAX_BACKOFF, timedelta(seconds=2 ** min(job.setbacks, 10)))
-    job.trouble = fitted(problem, 500)
+    job.trouble = truncate(problem, 500)
     job.save(update_fields=("setbacks", "next_send_at", "trouble"))

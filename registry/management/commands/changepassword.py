@@ -16,5 +16,5 @@ class Command(changepassword.Command):
     @transaction.atomic
     def handle(self, *args: Any, **options: Any) -> str | None:
         result = super().handle(*args, **options)
-        passwords.was_set(Person.objects.get(username=options["username"] or getpass.getuser()), by=None)
+        passwords.record_password_set(Person.objects.get(username=options["username"] or getpass.getuser()), by=None)
         return result

@@ -44,7 +44,7 @@ class Command(BaseCommand):
         begun = time.monotonic()
         with quick_passwords():
             loaded = self.load()
-        surveys.take()
+        surveys.run()
         self.stdout.write(
             f"Loaded {loaded} integrations in {time.monotonic() - begun:.1f} s." if loaded else "All there."
         )

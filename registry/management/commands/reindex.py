@@ -35,11 +35,11 @@ class Command(BaseCommand):
     def catalog(self) -> None:
         """Update the entries of the catalog, and delete those of deleted rows."""
         found = [
-            *map(search_entries.of_system, System.objects.select_related("team")),
-            *map(search_entries.of_team, Team.objects.all()),
-            *map(search_entries.of_environment, Environment.objects.all()),
+            *map(search_entries.build_system_row, System.objects.select_related("team")),
+            *map(search_entries.build_team_row, Team.objects.all()),
+            *map(search_entries.build_environment_row, Environment.objects.all()),
         ]
         for row in found:
-            search_entries.keep(row)
+            search_entries.save_catalog_row(row)
         kept = [each.pointer for each in found]
         SearchEntry.objects.filter(integration__isnull=True).exclude(pointer__in=kept).delete()

@@ -22,7 +22,7 @@ class Command(BaseCommand):
         if options["all"]:
             self._all()
             return
-        digest = verification.hash_in(options["hash"])
+        digest = verification.extract_hash(options["hash"])
         if not digest:
             raise CommandError("Give a hash of 64 hex digits, an ETag, or --all.")
         found = verification.verify(digest)

@@ -32,13 +32,13 @@ class Limit:
     max_attempts: int
     message: str = "Too many wrong passwords."
 
-    def take(self) -> None:
+    def count_attempt(self) -> None:
         """Count an attempt, or refuse it. Call this before the check, so that concurrent attempts are counted too."""
         wait_seconds = self._counter.count()
         if wait_seconds is not None:
             raise TooManyAttempts(self.message, wait_seconds)
 
-    def give_back(self) -> None:
+    def refund_attempt(self) -> None:
         """Don't count the last attempt, because it succeeded."""
         self._counter.uncount()
 
@@ -51,7 +51,7 @@ class Limit:
 
 
 @transaction.atomic
-def failed(person: Person | None, reason: str) -> None:
+def record_failure(person: Person | None, reason: str) -> None:
     """Report a failed sign-in. Unknown names aren't stored, because people type passwords into that field."""
     FAILURES.labels(reason).inc()
     subject = f"person/{person}" if person else "unknown person"

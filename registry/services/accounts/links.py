@@ -21,20 +21,20 @@ class Link:
     fix: str
 
     def url(self, person: Person) -> str:
-        token = signing.dumps([person.pk, _state(person)], salt=self.path)
+        token = signing.dumps([person.pk, _hash_account_state(person)], salt=self.path)
         # In the query, because the request log contains paths.
         return f"{settings.PUBLIC_URL.rstrip('/')}{self.path}?token={token}"
 
     def owner(self, token: str, *, lock: bool = False) -> Person:
         """Return the user that the link was sent to. Raises NotAllowed if it doesn't work any more."""
-        refused = NotAllowed("This link has expired or was already used.", self.fix)
+        error = NotAllowed("This link has expired or was already used.", self.fix)
         try:
             key, state = signing.loads(token, salt=self.path, max_age=self.lifetime)
         except signing.BadSignature:
-            raise refused from None
-        person = (locks.people([key]) if lock else Person.objects.in_bulk([key])).get(key)
-        if person is None or not person.is_active or not constant_time_compare(state, _state(person)):
-            raise refused
+            raise error from None
+        person = (locks.lock_people([key]) if lock else Person.objects.in_bulk([key])).get(key)
+        if person is None or not person.is_active or not constant_time_compare(state, _hash_account_state(person)):
+            raise error
         return person
 
 
@@ -42,5 +42,5 @@ INVITATION = Link("/sign-in/invitation/", timedelta(days=7), "Ask an administrat
 RESET = Link("/sign-in/reset/", timedelta(hours=1), "Request a new link on the sign-in page.")
 
 
-def _state(person: Person) -> str:
+def _hash_account_state(person: Person) -> str:
     return salted_hmac("links", f"{person.password} {person.email}", algorithm="sha256").hexdigest()[:32]

@@ -5,7 +5,7 @@ from registry.services import outbox
 from registry.services.accounts import links
 
 
-def invitation(person: Person, *, by: Person) -> None:
+def send_invitation(person: Person, *, by: Person) -> None:
     _send(
         person,
         "Set up your account",
@@ -15,7 +15,7 @@ def invitation(person: Person, *, by: Person) -> None:
     )
 
 
-def reset(person: Person) -> None:
+def send_reset_link(person: Person) -> None:
     _send(
         person,
         "Reset your password",
@@ -25,9 +25,11 @@ def reset(person: Person) -> None:
     )
 
 
-def changed(person: Person, what: str) -> None:
+def send_change_notice(person: Person, change: str) -> None:
     """Tell the user about a change in how they sign in, so that they notice if someone else made it."""
-    _send(person, what, f"{what} for your account {person}.", "If you didn't expect this, tell an administrator now.")
+    _send(
+        person, change, f"{change} for your account {person}.", "If you didn't expect this, tell an administrator now."
+    )
 
 
 def _send(person: Person, subject: str, *paragraphs: str) -> None:

@@ -12,7 +12,7 @@ from registry.errors import NotAllowed
 from registry.models import Passkey, Person
 from registry.services import locks
 from registry.services.accounts import attempts, passwords, second_factors
-from registry.services.text import Reading
+from registry.services.text import Validator
 
 if TYPE_CHECKING:
     from fido2.server import Fido2Server
@@ -21,16 +21,16 @@ if TYPE_CHECKING:
 Challenge = tuple[dict[str, Any], dict[str, Any]]
 """The options for the browser, and the state that the server keeps until the browser answers."""
 MAX_ID_BYTES = 1_023
-UNREADABLE = (ValueError, TypeError, LookupError, AttributeError, RecursionError, NotImplementedError, struct.error)
+FIDO_ERRORS = (ValueError, TypeError, LookupError, AttributeError, RecursionError, NotImplementedError, struct.error)
 """What fido2 raises for answers that are wrong or malformed."""
 
 
-def challenge_to_add(site: str, *, by: Person) -> Challenge:
+def start_registration(site: str, *, by: Person) -> Challenge:
     from fido2.webauthn import PublicKeyCredentialUserEntity, ResidentKeyRequirement, UserVerificationRequirement
 
-    options, state = _server(site).register_begin(
+    options, state = _build_server(site).register_begin(
         PublicKeyCredentialUserEntity(id=str(by.pk).encode(), name=by.username, display_name=by.name),
-        credentials=[_credential(each) for each in Passkey.objects.filter(person=by)],
+        credentials=[_load_credential(passkey) for passkey in Passkey.objects.filter(person=by)],
         resident_key_requirement=ResidentKeyRequirement.REQUIRED,
         user_verification=UserVerificationRequirement.REQUIRED,
     )
@@ -40,53 +40,53 @@ def challenge_to_add(site: str, *, by: Person) -> Challenge:
 @transaction.atomic
 def add(site: str, state: dict[str, Any], answer: str, *, name: str, by: Person) -> list[str]:
     """Store the passkey from the browser's answer. Return any new recovery codes."""
-    reading = Reading()
-    name = reading.line("name", name, max_length=100)
-    reading.done()
+    validator = Validator()
+    name = validator.line("name", name, max_length=100)
+    validator.done()
     try:
-        proof = _server(site).register_complete(state, json.loads(answer))
-    except UNREADABLE:
-        raise _refusal() from None
-    locks.people([by.pk])
-    made = proof.credential_data
-    if made is None or len(made.credential_id) > MAX_ID_BYTES:
-        raise _refusal()
-    details = {"person": by, "name": name, "credential": bytes(made), "counter": proof.counter}
-    _, is_new = Passkey.objects.get_or_create(credential_id=made.credential_id, defaults=details)
+        proof = _build_server(site).register_complete(state, json.loads(answer))
+    except FIDO_ERRORS:
+        raise _build_refusal() from None
+    locks.lock_people([by.pk])
+    credential = proof.credential_data
+    if credential is None or len(credential.credential_id) > MAX_ID_BYTES:
+        raise _build_refusal()
+    details = {"person": by, "name": name, "credential": bytes(credential), "counter": proof.counter}
+    _, is_new = Passkey.objects.get_or_create(credential_id=credential.credential_id, defaults=details)
     if not is_new:
-        raise _refusal()
-    return second_factors.added(name, by=by)
+        raise _build_refusal()
+    return second_factors.finish_adding(name, by=by)
 
 
-def challenge_to_sign_in(site: str) -> Challenge:
+def start_authentication(site: str) -> Challenge:
     """The device has to ask for a PIN or fingerprint, so a passkey is two factors by itself."""
     from fido2.webauthn import UserVerificationRequirement
 
-    options, state = _server(site).authenticate_begin(user_verification=UserVerificationRequirement.REQUIRED)
+    options, state = _build_server(site).authenticate_begin(user_verification=UserVerificationRequirement.REQUIRED)
     return dict(options), state
 
 
 def authenticate(site: str, state: dict[str, Any], answer: str) -> Person:
     """Return the user whose passkey has signed the challenge."""
-    limit = passwords.address_limit()
-    limit.take()
+    limit = passwords.get_address_limit()
+    limit.count_attempt()
     try:
-        person = _owner(site, state, answer)
-    except (*UNREADABLE, Passkey.DoesNotExist):
-        attempts.failed(None, "passkey")
-        raise _refusal() from None
-    limit.give_back()
+        person = _verify_owner(site, state, answer)
+    except (*FIDO_ERRORS, Passkey.DoesNotExist):
+        attempts.record_failure(None, "passkey")
+        raise _build_refusal() from None
+    limit.refund_attempt()
     return person
 
 
 @transaction.atomic
-def _owner(site: str, state: dict[str, Any], answer: str) -> Person:
+def _verify_owner(site: str, state: dict[str, Any], answer: str) -> Person:
     from fido2.webauthn import AuthenticationResponse
 
-    given = AuthenticationResponse.from_dict(json.loads(answer))
-    passkey = Passkey.objects.select_for_update(of=("self",)).get(credential_id=given.raw_id, person__is_active=True)
-    _server(site).authenticate_complete(state, [_credential(passkey)], given)
-    counter = given.response.authenticator_data.counter
+    response = AuthenticationResponse.from_dict(json.loads(answer))
+    passkey = Passkey.objects.select_for_update(of=("self",)).get(credential_id=response.raw_id, person__is_active=True)
+    _build_server(site).authenticate_complete(state, [_load_credential(passkey)], response)
+    counter = response.response.authenticator_data.counter
     if passkey.counter and counter <= passkey.counter:
         raise ValueError("the counter went back, so the key may have been copied")
     passkey.counter, passkey.last_used_at = counter, timezone.now()
@@ -94,7 +94,7 @@ def _owner(site: str, state: dict[str, Any], answer: str) -> Person:
     return passkey.person
 
 
-def _server(site: str) -> "Fido2Server":
+def _build_server(site: str) -> "Fido2Server":
     from fido2.server import Fido2Server, reject_cross_origin
     from fido2.webauthn import PublicKeyCredentialRpEntity
 
@@ -102,11 +102,11 @@ def _server(site: str) -> "Fido2Server":
     return Fido2Server(party, verify_origin=lambda origin: origin == site, verify_top_origin=reject_cross_origin)
 
 
-def _credential(passkey: Passkey) -> "AttestedCredentialData":
+def _load_credential(passkey: Passkey) -> "AttestedCredentialData":
     from fido2.webauthn import AttestedCredentialData
 
     return AttestedCredentialData(bytes(passkey.credential))
 
 
-def _refusal() -> NotAllowed:
+def _build_refusal() -> NotAllowed:
     return NotAllowed("This passkey was not accepted.", "Try again, or use another one.")

@@ -32,56 +32,58 @@ class WrongPassword(NotAllowed):
 
 def authenticate(username: str, password: str) -> Person:
     """Return the user with this name and password. Unknown names are counted and answered like known ones."""
-    here = Limit(f"sign-in:{username}:{_network()}", MAX_SIGN_INS)
-    wider = (address_limit(), _name_limit(username))
-    for limit in (here, *wider):
-        limit.take()
+    pair_limit = Limit(f"sign-in:{username}:{_get_client_network()}", MAX_SIGN_INS)
+    wider_limits = (get_address_limit(), _get_name_limit(username))
+    for limit in (pair_limit, *wider_limits):
+        limit.count_attempt()
     person = auth.authenticate(username=username, password=password)
     if person is None:
-        attempts.failed(Person.objects.filter(username=username).first(), "password")
+        attempts.record_failure(Person.objects.filter(username=username).first(), "password")
         raise NotAllowed("Wrong user name or password.", "The password is case-sensitive.")
-    here.reset()
-    for limit in wider:
-        limit.give_back()
+    pair_limit.reset()
+    for limit in wider_limits:
+        limit.refund_attempt()
     return person
 
 
-def address_limit() -> Limit:
+def get_address_limit() -> Limit:
     """Return the limit for all failed sign-ins from the address of this request."""
-    return Limit(f"address:{_network()}", MAX_SIGN_INS_PER_ADDRESS, "Too many failed sign-ins from your network.")
+    return Limit(
+        f"address:{_get_client_network()}", MAX_SIGN_INS_PER_ADDRESS, "Too many failed sign-ins from your network."
+    )
 
 
 def confirm(by: Person, password: str) -> Person:
     """Check the password of a signed-in user again, and return the user as stored now."""
     limit = Limit(f"sign:{by.pk}", MAX_TRIES)
-    limit.take()
-    known = Person.objects.filter(pk=by.pk, is_active=True).first()
-    if known is None or not known.check_password(password):
+    limit.count_attempt()
+    person = Person.objects.filter(pk=by.pk, is_active=True).first()
+    if person is None or not person.check_password(password):
         raise WrongPassword("Wrong password.", "Enter the password you sign in with.")
     limit.reset()
-    return known
+    return person
 
 
 @transaction.atomic
 def change(new_password: str, *, by: Person) -> Person:
     """Change the password of a user who has just entered the current one. This ends all their sessions."""
-    person = locks.people([by.pk])[by.pk]
+    person = locks.lock_people([by.pk])[by.pk]
     _replace(person, new_password)
     events.record("person.password_changed", by=person, subject=f"person/{person}")
-    mails.changed(person, "The password was changed")
+    mails.send_change_notice(person, "The password was changed")
     return person
 
 
 @transaction.atomic
 def request_reset(email: str) -> None:
     """Send a link to the users with this address. The caller can't tell whether there are any."""
-    Limit(f"reset-from:{_network()}", MAX_RESETS_PER_ADDRESS, "Too many requests.").take()
-    Limit(f"reset:{email.upper()}", MAX_RESETS_PER_MAILBOX, "Too many requests.").take()
+    Limit(f"reset-from:{_get_client_network()}", MAX_RESETS_PER_ADDRESS, "Too many requests.").count_attempt()
+    Limit(f"reset:{email.upper()}", MAX_RESETS_PER_MAILBOX, "Too many requests.").count_attempt()
     for person in Person.objects.filter(email__iexact=email, is_active=True):
         # A password would let users of single sign-on in after their provider has blocked them.
         if person.has_usable_password():
             events.record("person.reset_requested", by=None, subject=f"person/{person}")
-            mails.reset(person)
+            mails.send_reset_link(person)
 
 
 @transaction.atomic
@@ -89,10 +91,10 @@ def reset(token: str, new_password: str) -> Person:
     """Set the password with the link from an e-mail. Second factors stay in place."""
     person = links.RESET.owner(token, lock=True)
     _replace(person, new_password)
-    _name_limit(person.username).reset()
-    Limit(f"sign-in:{person.username}:{_network()}", MAX_SIGN_INS).reset()
+    _get_name_limit(person.username).reset()
+    Limit(f"sign-in:{person.username}:{_get_client_network()}", MAX_SIGN_INS).reset()
     events.record("person.password_reset", by=person, subject=f"person/{person}")
-    mails.changed(person, "The password was reset")
+    mails.send_change_notice(person, "The password was reset")
     return person
 
 
@@ -105,20 +107,20 @@ def accept_invitation(token: str, new_password: str) -> Person:
 
 
 @transaction.atomic
-def was_set(person: Person, *, by: Person | None) -> None:
+def record_password_set(person: Person, *, by: Person | None) -> None:
     """Record that an administrator or operator has set a password. Its user has to replace it."""
     if by != person:
         Person.objects.filter(pk=person.pk).update(must_change_password=person.has_usable_password())
         sessions.end_all(person)
     events.record("person.password_set", by=by, subject=f"person/{person}")
-    mails.changed(person, "An administrator has set a new password")
+    mails.send_change_notice(person, "An administrator has set a new password")
 
 
 def _replace(person: Person, password: str) -> None:
     try:
         validate_password(password, person)
-    except ValidationError as refused:
-        raise Invalid([Problem("new_password", " ".join(refused.messages).removesuffix("."))]) from None
+    except ValidationError as error:
+        raise Invalid([Problem("new_password", " ".join(error.messages).removesuffix("."))]) from None
     if person.has_usable_password() and person.check_password(password):
         raise Invalid([Problem("new_password", "this is your current password", "Choose a different one.")])
     person.set_password(password)
@@ -127,11 +129,11 @@ def _replace(person: Person, password: str) -> None:
     sessions.end_all(person)
 
 
-def _name_limit(username: str) -> Limit:
+def _get_name_limit(username: str) -> Limit:
     return Limit(f"name:{username}", MAX_SIGN_INS_PER_NAME)
 
 
-def _network() -> str:
+def _get_client_network() -> str:
     """Return the address of this request. With IPv6, one client has a whole /64 network."""
     ip = origin.current.get().ip
     if ":" not in ip:

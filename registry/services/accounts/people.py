@@ -17,7 +17,7 @@ from registry.services import locks
 from registry.services.accounts import links, mails, second_factors, sessions
 from registry.services.audit import events
 from registry.services.notifications import notices
-from registry.services.text import Reading
+from registry.services.text import Validator
 
 ADMINISTRATORS = "administrators"
 
@@ -31,12 +31,12 @@ class Access:
     leads: frozenset[str] = frozenset()
     is_external: bool = False
 
-    def for_log(self) -> dict[str, Any]:
-        listed = {"groups": sorted(self.roles), "teams": sorted(self.teams), "leads": sorted(self.leads)}
-        return {**listed, "is_external": self.is_external}
+    def to_event_data(self) -> dict[str, Any]:
+        memberships = {"groups": sorted(self.roles), "teams": sorted(self.teams), "leads": sorted(self.leads)}
+        return {**memberships, "is_external": self.is_external}
 
 
-def access_of(person: Person) -> Access:
+def get_access(person: Person) -> Access:
     teams = dict(person.memberships.values_list("team__slug", "is_lead"))
     roles = frozenset(person.groups.values_list("name", flat=True))
     return Access(roles, frozenset(teams), frozenset(slug for slug in teams if teams[slug]), person.is_external)
@@ -48,9 +48,9 @@ def invite(*, username: str, name: str, email: str, access: Access, by: Person) 
     permissions.require_people_manager(by)
     _require_reachable(email)
     person = create(username=username, name=name, email=email)
-    data = {"email": person.email, "after": grant(person, access).for_log()}
+    data = {"email": person.email, "after": grant(person, access).to_event_data()}
     events.record("person.invited", by=by, subject=f"person/{person}", data=data)
-    mails.invitation(person, by=by)
+    mails.send_invitation(person, by=by)
     return person
 
 
@@ -63,17 +63,17 @@ def create_administrator(*, username: str, name: str, email: str) -> str:
     person.set_unusable_password()
     person.is_staff = person.is_superuser = True
     person.save()
-    after = grant(person, Access(roles=frozenset({ADMINISTRATORS}))).for_log() | {"is_superuser": True}
+    after = grant(person, Access(roles=frozenset({ADMINISTRATORS}))).to_event_data() | {"is_superuser": True}
     events.record("person.invited", by=None, subject=f"person/{person}", data={"email": email, "after": after})
     return links.INVITATION.url(person)
 
 
 @transaction.atomic
 def change_access(person: Person, access: Access, *, by: Person) -> None:
-    person = _locked(person, by=by)
-    before, after = access_of(person), grant(person, access)
-    held = permissions.held(person)
-    if person == by and ("manage_catalog" not in held or "audit" in held):
+    person = _lock_person(person, by=by)
+    before, after = get_access(person), grant(person, access)
+    codenames = permissions.get_permissions(person)
+    if person == by and ("manage_catalog" not in codenames or "audit" in codenames):
         raise NotAllowed("You can't remove your own right to manage people.", "Ask another administrator.")
     record_change(person, before, after, by=by)
 
@@ -81,7 +81,7 @@ def change_access(person: Person, access: Access, *, by: Person) -> None:
 @transaction.atomic
 def set_active(person: Person, *, is_active: bool, by: Person) -> None:
     """Deactivate a user, which stops their sessions and personal tokens, or reactivate them."""
-    person = _locked_other(person, by=by)
+    person = _lock_other_person(person, by=by)
     if person.is_active == is_active:
         return
     person.is_active = is_active
@@ -93,42 +93,42 @@ def set_active(person: Person, *, is_active: bool, by: Person) -> None:
 @transaction.atomic
 def invite_again(person: Person, *, by: Person) -> None:
     """Remove all the user's ways to sign in, and send a new invitation. The administrator never sees its link."""
-    person = _locked_other(person, by=by)
+    person = _lock_other_person(person, by=by)
     _require_reachable(person.email)
     if not person.is_active:
         raise Conflict("This account is deactivated.", "Reactivate it first.")
     remove_credentials(person)
     events.record("person.invited_again", by=by, subject=f"person/{person}", data={"email": person.email})
-    mails.invitation(person, by=by)
+    mails.send_invitation(person, by=by)
 
 
 # --- steps of the services above and of single sign-on, which check the permission and record the event -----------
 
 
 def create(*, username: str, name: str, email: str) -> Person:
-    reading = Reading()
-    first, _, last = reading.line("name", name, max_length=150, required=False).partition(" ")
-    reading.done()
+    validator = Validator()
+    first, _, last = validator.line("name", name, max_length=150, required=False).partition(" ")
+    validator.done()
     person = Person(username=Person.normalize_username(username), first_name=first, last_name=last, email=email)
     person.set_unusable_password()
     try:
         person.clean_fields()
-    except ValidationError as refused:
-        wrong = refused.message_dict.items()
-        raise Invalid(Problem(field, said[0].removesuffix(".")) for field, said in wrong) from None
-    taken = Invalid([Problem("username", "this username is taken", "Choose another one.")])
+    except ValidationError as error:
+        field_errors = error.message_dict.items()
+        raise Invalid(Problem(field, messages[0].removesuffix(".")) for field, messages in field_errors) from None
+    username_error = Invalid([Problem("username", "this username is taken", "Choose another one.")])
     if Person.objects.filter(username__iexact=person.username).exists():
-        raise taken
+        raise username_error
     try:
         person.save()
     except IntegrityError:
-        raise taken from None
+        raise username_error from None
     return person
 
 
 def grant(person: Person, access: Access) -> Access:
     """Give a locked user exactly this access, except for roles and teams that don't exist. Return the result."""
-    before = access_of(person)
+    before = get_access(person)
     if access == before:
         return before
     person.is_external = access.is_external
@@ -143,15 +143,15 @@ def grant(person: Person, access: Access) -> Access:
         Membership(team=team, person=person, is_lead=team.slug in access.leads)
         for team in Team.objects.filter(slug__in=access.teams | access.leads)
     )
-    after = access_of(person)
+    after = get_access(person)
     if after != before:
-        notices.now_asked([person])
+        notices.notify_new_signers([person])
     return after
 
 
 def record_change(person: Person, before: Access, after: Access, *, by: Person | None) -> None:
     if before != after:
-        data = {"before": before.for_log(), "after": after.for_log()}
+        data = {"before": before.to_event_data(), "after": after.to_event_data()}
         events.record("person.changed", by=by, subject=f"person/{person}", data=data)
 
 
@@ -165,17 +165,17 @@ def remove_credentials(person: Person) -> None:
     sessions.end_all(person)
 
 
-def _locked(person: Person, *, by: Person) -> Person:
+def _lock_person(person: Person, *, by: Person) -> Person:
     # With both locked, two administrators can't remove each other at the same time.
-    held = locks.people([person.pk, by.pk])
-    permissions.require_people_manager(held[by.pk])
-    return held[person.pk]
+    locked_people = locks.lock_people([person.pk, by.pk])
+    permissions.require_people_manager(locked_people[by.pk])
+    return locked_people[person.pk]
 
 
-def _locked_other(person: Person, *, by: Person) -> Person:
+def _lock_other_person(person: Person, *, by: Person) -> Person:
     if person == by:
         raise NotAllowed("You can't do this to your own account.", "Ask another administrator.")
-    return _locked(person, by=by)
+    return _lock_person(person, by=by)
 
 
 def _require_reachable(email: str) -> None:

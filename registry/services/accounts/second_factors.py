@@ -31,33 +31,33 @@ def has_any(person: Person) -> bool:
     return AuthenticatorApp.objects.filter(person=person).exists() or Passkey.objects.filter(person=person).exists()
 
 
-def new_secret() -> str:
+def generate_secret() -> str:
     return base64.b32encode(secrets.token_bytes(20)).decode()
 
 
-def setup_url(person: Person, secret: str) -> str:
+def build_setup_url(person: Person, secret: str) -> str:
     """Return what the QR code for an authenticator app contains."""
-    return _generator(secret).get_provisioning_uri(person.username, "Integration registry")
+    return _build_totp(secret).get_provisioning_uri(person.username, "Integration registry")
 
 
 @transaction.atomic
 def add_app(secret: str, code: str, *, by: Person) -> list[str]:
     """Add or replace the user's app, whose code proves that it has the secret. Return any new recovery codes."""
-    step = _step_of(secret, _plain(code))
+    step = _find_time_step(secret, _normalize_code(code))
     if step is None:
         raise Invalid([Problem("code", "wrong code", "Enter the current code, and check the time on your device.")])
-    locks.people([by.pk])
+    locks.lock_people([by.pk])
     sealed = sealing.box(sealing.ACCOUNTS).encrypt(secret.encode())
     AuthenticatorApp.objects.filter(person=by).delete()
     AuthenticatorApp.objects.create(person=by, sealed_secret=sealed, last_step=step)
-    return added(APP, by=by)
+    return finish_adding(APP, by=by)
 
 
-def added(name: str, *, by: Person) -> list[str]:
+def finish_adding(name: str, *, by: Person) -> list[str]:
     """Finish adding a second factor. Return recovery codes if the user had none."""
-    codes = [] if RecoveryCode.objects.filter(person=by).exists() else _new_codes(by)
+    codes = [] if RecoveryCode.objects.filter(person=by).exists() else _generate_codes(by)
     events.record("person.second_factor_added", by=by, subject=f"person/{by}", data={"name": name})
-    mails.changed(by, "A second factor was added")
+    mails.send_change_notice(by, "A second factor was added")
     return codes
 
 
@@ -65,13 +65,13 @@ def added(name: str, *, by: Person) -> list[str]:
 def remove(factor: AuthenticatorApp | Passkey, *, by: Person) -> None:
     """Remove one of the user's second factors. The recovery codes go with the last one."""
     assert factor.person_id == by.pk
-    locks.people([by.pk])
+    locks.lock_people([by.pk])
     factor.delete()
     if not has_any(by):
         remove_all(by)
     name = factor.name if isinstance(factor, Passkey) else APP
     events.record("person.second_factor_removed", by=by, subject=f"person/{by}", data={"name": name})
-    mails.changed(by, "A second factor was removed")
+    mails.send_change_notice(by, "A second factor was removed")
 
 
 def remove_all(person: Person) -> None:
@@ -82,23 +82,23 @@ def remove_all(person: Person) -> None:
 
 @transaction.atomic
 def replace_recovery_codes(*, by: Person) -> list[str]:
-    locks.people([by.pk])
+    locks.lock_people([by.pk])
     if not has_any(by):
         raise Conflict("You have no second factor.", "Add an authenticator app or a passkey first.")
-    codes = _new_codes(by)
+    codes = _generate_codes(by)
     events.record("person.recovery_codes_replaced", by=by, subject=f"person/{by}")
-    mails.changed(by, "New recovery codes were created")
+    mails.send_change_notice(by, "New recovery codes were created")
     return codes
 
 
 def check_code(person: Person, code: str) -> None:
     """Accept a code from the user's app or a recovery code, each only once."""
     with transaction.atomic():
-        locks.people([person.pk])
+        locks.lock_people([person.pk])
         _require_attempts_left(person)
-        if _use_app_code(person, _plain(code)) or _use_recovery_code(person, _plain(code)):
+        if _use_app_code(person, _normalize_code(code)) or _use_recovery_code(person, _normalize_code(code)):
             return
-        attempts.failed(person, "code")
+        attempts.record_failure(person, "code")
     raise NotAllowed("This code is wrong or was already used.", "Enter the next code, or a recovery code.")
 
 
@@ -106,8 +106,8 @@ def _require_attempts_left(person: Person) -> None:
     """Count wrong codes in the audit log. Six digits could be guessed while the cache is unavailable."""
     since = timezone.now() - timedelta(seconds=attempts.WINDOW_SECONDS)
     failures = Event.objects.filter(subject=f"person/{person}", kind="person.sign_in_failed", at__gt=since)
-    of_codes = failures.filter(data=to_canonical_bytes({"reason": "code"}).decode())
-    times = list(of_codes.values_list("at", flat=True))
+    code_failures = failures.filter(data=to_canonical_bytes({"reason": "code"}).decode())
+    times = list(code_failures.values_list("at", flat=True))
     if len(times) >= MAX_WRONG_CODES:
         raise attempts.TooManyAttempts("Too many wrong codes.", (min(times) - since).total_seconds())
 
@@ -121,7 +121,7 @@ def _use_app_code(person: Person, code: str) -> bool:
     except InvalidToken:
         # SECRET_KEY has changed. Recovery codes and passkeys don't depend on it.
         return False
-    step = _step_of(secret, code)
+    step = _find_time_step(secret, code)
     if step is None or step <= app.last_step:
         return False
     app.last_step = step
@@ -130,37 +130,39 @@ def _use_app_code(person: Person, code: str) -> bool:
 
 
 def _use_recovery_code(person: Person, code: str) -> bool:
-    used, _ = RecoveryCode.objects.filter(person=person, digest=_digest(code)).delete()
+    used, _ = RecoveryCode.objects.filter(person=person, digest=_hash_code(code)).delete()
     if used:
         events.record("person.recovery_code_used", by=person, subject=f"person/{person}")
-        mails.changed(person, "A recovery code was used")
+        mails.send_change_notice(person, "A recovery code was used")
     return bool(used)
 
 
-def _step_of(secret: str, code: str) -> int | None:
+def _find_time_step(secret: str, code: str) -> int | None:
     """Return the time step of a code. The device's clock may be one step off."""
-    now, generator = int(time.time()) // STEP_SECONDS, _generator(secret)
+    now, generator = int(time.time()) // STEP_SECONDS, _build_totp(secret)
     for step in (now + 1, now, now - 1):
         if secrets.compare_digest(generator.generate(step * STEP_SECONDS), code.encode()):
             return step
     return None
 
 
-def _generator(secret: str) -> TOTP:
+def _build_totp(secret: str) -> TOTP:
     return TOTP(base64.b32decode(secret), 6, SHA1(), STEP_SECONDS)  # noqa: S303 - the only hash that all apps support
 
 
-def _new_codes(person: Person) -> list[str]:
+def _generate_codes(person: Person) -> list[str]:
     codes = ["-".join(secrets.token_hex(2) for _ in range(5)) for _ in range(RECOVERY_CODES)]
     RecoveryCode.objects.filter(person=person).delete()
-    RecoveryCode.objects.bulk_create(RecoveryCode(person=person, digest=_digest(_plain(each))) for each in codes)
+    RecoveryCode.objects.bulk_create(
+        RecoveryCode(person=person, digest=_hash_code(_normalize_code(code))) for code in codes
+    )
     return codes
 
 
-def _plain(code: str) -> str:
+def _normalize_code(code: str) -> str:
     return "".join(filter(str.isalnum, code)).lower()
 
 
-def _digest(code: str) -> str:
+def _hash_code(code: str) -> str:
     """A fast hash is enough for 80 random bits."""
     return hashlib.sha256(code.encode()).hexdigest()

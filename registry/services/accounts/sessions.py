@@ -8,26 +8,26 @@ from django.utils import timezone
 from registry import origin
 from registry.models import Person, SignIn
 from registry.services.audit import events
-from registry.services.text import fitted
+from registry.services.text import truncate
 
 
-def active(person: Person) -> QuerySet[SignIn]:
+def select_active(person: Person) -> QuerySet[SignIn]:
     return SignIn.objects.filter(_is_active(), person=person)
 
 
 @transaction.atomic
-def started(*, by: Person, session_key: str, method: str, user_agent: str) -> None:
+def record_sign_in(*, by: Person, session_key: str, method: str, user_agent: str) -> None:
     """Record a sign-in, and forget the user's sessions that have ended."""
     SignIn.objects.filter(~_is_active(), person=by).delete()
-    details = {"person": by, "method": method, "ip": origin.current.get().ip, "user_agent": fitted(user_agent, 300)}
+    details = {"person": by, "method": method, "ip": origin.current.get().ip, "user_agent": truncate(user_agent, 300)}
     SignIn.objects.update_or_create(session_key=session_key, defaults=details)
     events.record("person.signed_in", by=by, subject=f"person/{by}", data={"method": method})
 
 
 @transaction.atomic
-def end(chosen: QuerySet[SignIn], *, by: Person) -> int:
+def end(sign_ins: QuerySet[SignIn], *, by: Person) -> int:
     """End those of the chosen sessions that belong to the user, and return their number."""
-    count = _delete(chosen.filter(person=by))
+    count = _delete(sign_ins.filter(person=by))
     if count:
         events.record("person.sessions_ended", by=by, subject=f"person/{by}", data={"sessions": count})
     return count
@@ -38,8 +38,8 @@ def end_all(person: Person) -> None:
     _delete(SignIn.objects.filter(person=person))
 
 
-def _delete(chosen: QuerySet[SignIn]) -> int:
-    keys = list(chosen.values_list("session_key", flat=True))
+def _delete(sign_ins: QuerySet[SignIn]) -> int:
+    keys = list(sign_ins.values_list("session_key", flat=True))
     SignIn.objects.filter(session_key__in=keys).delete()
     return Session.objects.filter(pk__in=keys).delete()[0]
 

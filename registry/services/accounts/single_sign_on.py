@@ -46,8 +46,8 @@ class Identity:
                 "Your identity provider left out your groups, because you are in too many.",
                 "Ask its administrator to send only the groups that are assigned to the registry.",
             )
-        given = (EVERYONE, *self.texts(settings.OIDC_GROUPS_CLAIM))
-        return [each for each in given if each in settings.OIDC_GROUPS]
+        claimed_groups = (EVERYONE, *self.texts(settings.OIDC_GROUPS_CLAIM))
+        return [group for group in claimed_groups if group in settings.OIDC_GROUPS]
 
     @property
     def has_too_many_groups(self) -> bool:
@@ -65,10 +65,10 @@ class Identity:
 
     def texts(self, claim: str) -> list[str]:
         value = self.claims.get(claim)
-        return [each for each in (value if isinstance(value, list) else [value]) if isinstance(each, str)]
+        return [element for element in (value if isinstance(value, list) else [value]) if isinstance(element, str)]
 
 
-def owner(identity: Identity) -> Person | None:
+def find_owner(identity: Identity) -> Person | None:
     return Person.objects.filter(pk__in=SocialAccount.objects.filter(**identity.key).values("user")).first()
 
 
@@ -78,11 +78,11 @@ def authenticate(identity: Identity) -> Person:
         account = SocialAccount.objects.filter(**identity.key).first()
         if account is None:
             return _create(identity)
-        person = locks.people([account.user_id])[account.user_id]
+        person = locks.lock_people([account.user_id])[account.user_id]
         if not person.is_active:
             raise NotAllowed("This account is deactivated.", "Ask an administrator.")
-        before = people.access_of(person)
-        people.record_change(person, before, people.grant(person, _updated(before, identity)), by=None)
+        before = people.get_access(person)
+        people.record_change(person, before, people.grant(person, _merge_access(before, identity)), by=None)
     # After the transaction, so that the lost roles are also gone for the user's tokens and other sessions.
     if account.extra_data.get("needs_group"):
         _require_group(identity)
@@ -92,16 +92,16 @@ def authenticate(identity: Identity) -> Person:
 @transaction.atomic
 def connect(identity: Identity, *, by: Person) -> Person:
     """Switch a user's account to single sign-on. From now on, only the provider decides whether they can sign in."""
-    person = locks.people([by.pk])[by.pk]
+    person = locks.lock_people([by.pk])[by.pk]
     people.remove_credentials(person)
     _, is_new = SocialAccount.objects.get_or_create(**identity.key, defaults={"user": person})
     if not is_new:
         raise Conflict("This identity already belongs to another account.", "Sign in with it, or ask an administrator.")
-    before = people.access_of(person)
-    after = people.grant(person, _updated(before, identity))
-    data = {**_named(identity), "before": before.for_log(), "after": after.for_log()}
+    before = people.get_access(person)
+    after = people.grant(person, _merge_access(before, identity))
+    data = {**_describe_identity(identity), "before": before.to_event_data(), "after": after.to_event_data()}
     events.record("person.sso_connected", by=person, subject=f"person/{person}", data=data)
-    mails.changed(person, "Single sign-on was turned on")
+    mails.send_change_notice(person, "Single sign-on was turned on")
     return person
 
 
@@ -112,7 +112,7 @@ def accept_invitation(token: str, identity: Identity) -> Person:
 
 def confirm(by: Person, identity: Identity) -> dict[str, Any]:
     """Check that this user has just authenticated at the provider. Return what the signature records about it."""
-    if owner(identity) != by:
+    if find_owner(identity) != by:
         raise NotAllowed("You authenticated as someone else.", f"Try again as {by.name}.")
     seconds = identity.claims.get("auth_time")
     now = timezone.now()
@@ -123,7 +123,11 @@ def confirm(by: Person, identity: Identity) -> dict[str, Any]:
             "Try again. If this happens again, ask the operator to check the provider's clock and max_age support.",
         )
     authenticate(identity)
-    proof = {"method": "sso", **_named(identity), "authenticated_at": datetime.fromtimestamp(seconds, UTC).isoformat()}
+    proof = {
+        "method": "sso",
+        **_describe_identity(identity),
+        "authenticated_at": datetime.fromtimestamp(seconds, UTC).isoformat(),
+    }
     return {**proof, "amr": identity.texts("amr"), "acr": identity.text("acr")}
 
 
@@ -138,13 +142,16 @@ def _create(identity: Identity) -> Person:
     email = "" if identity.claims.get("email_verified") is False else identity.text("email")
     try:
         person = people.create(username=username, name=identity.text("name"), email=email)
-    except Invalid as refused:
+    except Invalid as error:
         raise NotAllowed(
-            f"Your identity provider sent no valid {refused.problems[0].path}.",
+            f"Your identity provider sent no valid {error.problems[0].path}.",
             "Ask an administrator for an invitation.",
         ) from None
     SocialAccount.objects.create(**identity.key, user=person, extra_data={"needs_group": True})
-    data = {**_named(identity), "after": people.grant(person, _updated(Access(), identity)).for_log()}
+    data = {
+        **_describe_identity(identity),
+        "after": people.grant(person, _merge_access(Access(), identity)).to_event_data(),
+    }
     events.record("person.added", by=None, subject=f"person/{person}", data=data)
     return person
 
@@ -154,25 +161,25 @@ def _require_group(identity: Identity) -> None:
         raise NotAllowed("None of your groups has access to the registry.", "Ask an administrator.")
 
 
-def _updated(before: Access, identity: Identity) -> Access:
+def _merge_access(before: Access, identity: Identity) -> Access:
     """The provider decides about the roles and teams that OIDC_GROUPS names, and administrators about all others."""
-    managed, given = _mapped(settings.OIDC_GROUPS), _mapped(identity.groups)
-    teams = (before.teams - managed.teams) | given.teams
+    managed_access, granted_access = _map_groups(settings.OIDC_GROUPS), _map_groups(identity.groups)
+    teams = (before.teams - managed_access.teams) | granted_access.teams
     # A lead who was appointed in the registry stays one while they are in the team.
-    leads = ((before.leads - managed.leads) & teams) | given.leads
+    leads = ((before.leads - managed_access.leads) & teams) | granted_access.leads
     # Leaving the group of contractors must not open all records, so only an administrator removes this mark.
-    is_external = before.is_external or given.is_external
-    return Access((before.roles - managed.roles) | given.roles, teams, leads, is_external)
+    is_external = before.is_external or granted_access.is_external
+    return Access((before.roles - managed_access.roles) | granted_access.roles, teams, leads, is_external)
 
 
-def _mapped(groups: Iterable[str]) -> Access:
-    grants = {each for group in groups for each in settings.OIDC_GROUPS[group]}
+def _map_groups(groups: Iterable[str]) -> Access:
+    grants = {grant for group in groups for grant in settings.OIDC_GROUPS[group]}
     roles, teams, leads = (
-        frozenset(each.removeprefix(kind) for each in grants if each.startswith(kind))
+        frozenset(grant.removeprefix(kind) for grant in grants if grant.startswith(kind))
         for kind in ("role:", "team:", "lead:")
     )
     return Access(roles, teams | leads, leads, "external" in grants)
 
 
-def _named(identity: Identity) -> dict[str, str]:
+def _describe_identity(identity: Identity) -> dict[str, str]:
     return {"issuer": identity.claims["iss"], "subject": identity.claims["sub"]}

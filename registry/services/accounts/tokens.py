@@ -13,10 +13,10 @@ from registry import permissions
 from registry.errors import Conflict, NotAllowed
 from registry.models import Environment, Person, System, Token
 from registry.services.audit import events
-from registry.services.text import Reading
+from registry.services.text import Validator
 
 USED_PRECISION = timedelta(minutes=1)
-_PLAIN = re.compile(r"reg_[0-9a-z]{8}_[A-Za-z0-9_-]{43}")
+_TOKEN_PATTERN = re.compile(r"reg_[0-9a-z]{8}_[A-Za-z0-9_-]{43}")
 _PREFIX_LETTERS = "0123456789abcdefghijklmnopqrstuvwxyz"
 
 
@@ -27,8 +27,8 @@ def issue_service(
     """Issue a token for a system in one environment. Return it with its plain text, which can't be retrieved later."""
     permissions.require_token_issuer(by)
     token = Token(kind=Token.Kind.SERVICE, system=system, environment=environment)
-    about = {"system": system.slug, "environment": environment.slug}
-    return _issue(token, name, expires_at, about, by=by)
+    owner_data = {"system": system.slug, "environment": environment.slug}
+    return _issue(token, name, expires_at, owner_data, by=by)
 
 
 @transaction.atomic
@@ -53,66 +53,66 @@ def rotate(token: Token, *, overlap: timedelta, by: Person) -> tuple[Token, str]
     old.rotated_at, old.expires_at = now, min(now + overlap, old.expires_at or now + overlap)
     old.save(update_fields=("rotated_at", "expires_at"))
     if old.person:
-        new, plain = issue_personal(
+        new, plaintext = issue_personal(
             name=old.name, person=old.person, by=by, expires_at=expires_at, is_read_only=old.is_read_only
         )
     else:
         assert old.system and old.environment
-        new, plain = issue_service(
+        new, plaintext = issue_service(
             name=old.name, system=old.system, environment=old.environment, by=by, expires_at=expires_at
         )
     data = {"name": old.name, "replaced_by": new.prefix, "expires_at": old.expires_at.isoformat()}
     events.record("token.rotated", by=by, subject=f"token/{old.prefix}", data=data)
-    return new, plain
+    return new, plaintext
 
 
 @transaction.atomic
 def revoke(token: Token, *, by: Person) -> Token:
     """Revoke a token permanently. Revoking it again has no effect."""
     permissions.require_token_revoker(by, token)
-    held = Token.objects.select_for_update(no_key=True).get(pk=token.pk)
-    if held.revoked_at is None:
-        held.revoked_at = timezone.now()
-        held.save(update_fields=("revoked_at",))
-        events.record("token.revoked", by=by, subject=f"token/{held.prefix}", data={"name": held.name})
-    return held
+    locked_token = Token.objects.select_for_update(no_key=True).get(pk=token.pk)
+    if locked_token.revoked_at is None:
+        locked_token.revoked_at = timezone.now()
+        locked_token.save(update_fields=("revoked_at",))
+        events.record("token.revoked", by=by, subject=f"token/{locked_token.prefix}", data={"name": locked_token.name})
+    return locked_token
 
 
-def find(plain: str) -> Token | None:
+def find(plaintext: str) -> Token | None:
     """Return the valid token with this plain text, and update when it was last used, to the minute."""
-    if not _PLAIN.fullmatch(plain):
+    if not _TOKEN_PATTERN.fullmatch(plaintext):
         return None
     # Looking up the digest prevents timing attacks on the secret.
-    token = Token.objects.select_related("system", "environment", "person").filter(digest=digest_of(plain)).first()
+    token = Token.objects.select_related("system", "environment", "person").filter(digest=hash_token(plaintext)).first()
     now = timezone.now()
     if token is None or not token.is_valid_at(now) or (token.person is not None and not token.person.is_active):
         return None
     if token.last_used_at is None or token.last_used_at < now - USED_PRECISION:
-        unnoted = Q(last_used_at__isnull=True) | Q(last_used_at__lt=now - USED_PRECISION)
-        Token.objects.filter(unnoted, pk=token.pk).update(last_used_at=now)
+        is_outdated = Q(last_used_at__isnull=True) | Q(last_used_at__lt=now - USED_PRECISION)
+        Token.objects.filter(is_outdated, pk=token.pk).update(last_used_at=now)
         token.last_used_at = now
     return token
 
 
-def digest_of(plain: str) -> str:
+def hash_token(plaintext: str) -> str:
     """Return the digest under which a token is stored."""
-    return hashlib.sha256(plain.encode()).hexdigest()
+    return hashlib.sha256(plaintext.encode()).hexdigest()
 
 
 def _issue(
-    token: Token, name: str, expires_at: datetime | None, about: dict[str, str], *, by: Person
+    token: Token, name: str, expires_at: datetime | None, owner_data: dict[str, str], *, by: Person
 ) -> tuple[Token, str]:
     now = timezone.now()
-    reading = Reading()
-    token.name = reading.line("name", name, max_length=100)
+    validator = Validator()
+    token.name = validator.line("name", name, max_length=100)
     if expires_at is not None and expires_at <= now:
-        reading.refuse("expires_at", "has passed", "Choose a future date and time, or none.")
-    reading.done()
+        validator.add_error("expires_at", "has passed", "Choose a future date and time, or none.")
+    validator.done()
     token.prefix = "".join(secrets.choice(_PREFIX_LETTERS) for _ in range(8))
-    plain = f"reg_{token.prefix}_{secrets.token_urlsafe(32)}"
-    token.digest, token.created_by, token.created_at, token.expires_at = digest_of(plain), by, now, expires_at
+    plaintext = f"reg_{token.prefix}_{secrets.token_urlsafe(32)}"
+    token.digest, token.created_by, token.created_at, token.expires_at = hash_token(plaintext), by, now, expires_at
     token.save()
     expiry = expires_at.isoformat() if expires_at else None
-    data = {"name": token.name, "kind": str(token.kind), "scope": token.scope, "expires_at": expiry, **about}
+    data = {"name": token.name, "kind": str(token.kind), "scope": token.scope, "expires_at": expiry, **owner_data}
     events.record("token.issued", by=by, subject=f"token/{token.prefix}", data=data)
-    return token, plain
+    return token, plaintext

@@ -14,10 +14,10 @@ from registry.services.audit import chat_messages, event_names
 
 TASK = "registry.tasks.deliver_webhooks"
 SOURCE = "/registry"
-TYPE = "registry."
+TYPE_PREFIX = "registry."
 """The prefix that makes an event kind such as `review.signed` a CloudEvents type."""
 KINDS: dict[str, str] = {
-    kind: event_names.WORDS[kind]
+    kind: event_names.LABELS[kind]
     for kind in (
         "revision.submitted",
         "review.signed",
@@ -76,55 +76,55 @@ KINDS: dict[str, str] = {
 """The events a webhook can subscribe to, with their descriptions."""
 
 
-def hear(event: Event, integration: Integration | None) -> None:
+def queue_deliveries(event: Event, integration: Integration | None) -> None:
     """Queue an event for each webhook that subscribes to its kind, in the transaction of the event."""
     if event.kind not in KINDS:
         return
-    listeners = list(Webhook.objects.filter(is_active=True, kinds__contains=[event.kind]))
-    if any(each.team for each in listeners):
-        teams = _teams(integration)
-        listeners = [each for each in listeners if not each.team or each.team in teams]
-    if not listeners:
+    webhooks = list(Webhook.objects.filter(is_active=True, kinds__contains=[event.kind]))
+    if any(webhook.team for webhook in webhooks):
+        teams = _find_teams(integration)
+        webhooks = [webhook for webhook in webhooks if not webhook.team or webhook.team in teams]
+    if not webhooks:
         return
     now = timezone.now()
     Delivery.objects.bulk_create(
         Delivery(
-            webhook=each,
+            webhook=webhook,
             event_id=event.hash,
             kind=event.kind,
-            body=json.dumps(_body(each, event, integration), ensure_ascii=False, separators=(",", ":")),
+            body=json.dumps(_build_body(webhook, event, integration), ensure_ascii=False, separators=(",", ":")),
             created_at=now,
             next_attempt_at=now,
         )
-        for each in listeners
+        for webhook in webhooks
     )
-    transaction.on_commit(ring)
+    transaction.on_commit(wake_worker)
 
 
-def ring() -> None:
+def wake_worker() -> None:
     """Wake a worker at once, instead of at its next regular run."""
-    outbox.ring(TASK)
+    outbox.wake_worker(TASK)
 
 
-def _teams(integration: Integration | None) -> set[str]:
+def _find_teams(integration: Integration | None) -> set[str]:
     """Return the teams of the parties, in the newest version and the one in force."""
     versions = (integration.current_id, integration.in_force_id) if integration else ()
     return set(IndexedParty.objects.filter(revision__in=versions).values_list("team_slug", flat=True))
 
 
-def _body(webhook: Webhook, event: Event, integration: Integration | None) -> dict[str, Any]:
+def _build_body(webhook: Webhook, event: Event, integration: Integration | None) -> dict[str, Any]:
     if not webhook.is_chat:
-        return _cloud_event(event)
-    message = chat_messages.about(event, integration)
-    return message.for_slack() if webhook.format == Webhook.Format.SLACK else message.for_teams()
+        return _build_cloud_event(event)
+    message = chat_messages.build_message(event, integration)
+    return message.to_slack() if webhook.format == Webhook.Format.SLACK else message.to_teams()
 
 
-def _cloud_event(event: Event) -> dict[str, Any]:
+def _build_cloud_event(event: Event) -> dict[str, Any]:
     return {
         "specversion": "1.0",
         "id": event.hash,
         "source": f"{settings.PUBLIC_URL.rstrip('/')}{SOURCE}",
-        "type": f"{TYPE}{event.kind}",
+        "type": f"{TYPE_PREFIX}{event.kind}",
         "subject": event.subject,
         "time": event.at.astimezone(UTC).isoformat(timespec="microseconds"),
         "datacontenttype": "application/json",

@@ -36,11 +36,11 @@ class Message:
     action: str
     url: str
 
-    def for_slack(self) -> dict[str, Any]:
+    def to_slack(self) -> dict[str, Any]:
         """Return Block Kit. A link replaces the button, for which Slack would call the app."""
         elements = [
             {"type": "text", "text": f"{self.title}\n", "style": {"bold": True}},
-            *({"type": "text", "text": f"{each}\n"} for each in self.lines),
+            *({"type": "text", "text": f"{line}\n"} for line in self.lines),
             {"type": "link", "url": self.url, "text": self.action},
         ]
         return {
@@ -49,13 +49,13 @@ class Message:
             "unfurl_links": False,
         }
 
-    def for_teams(self) -> dict[str, Any]:
+    def to_teams(self) -> dict[str, Any]:
         """Return an Adaptive Card, as a workflow with a webhook trigger expects it."""
-        runs = [{"text": self.title, "weight": "bolder"}, *({"text": each} for each in self.lines)]
+        runs = [{"text": self.title, "weight": "bolder"}, *({"text": line} for line in self.lines)]
         card = {
             "type": "AdaptiveCard",
             "version": "1.4",
-            "body": [{"type": "RichTextBlock", "inlines": [{"type": "TextRun", **each}]} for each in runs],
+            "body": [{"type": "RichTextBlock", "inlines": [{"type": "TextRun", **run}]} for run in runs],
             "actions": [{"type": "Action.OpenUrl", "title": self.action, "url": self.url}],
         }
         return {
@@ -64,24 +64,24 @@ class Message:
         }
 
 
-def about(event: Event, integration: Integration | None) -> Message:
-    title = (f"{integration.name}: " if integration else "") + event_names.WORDS[event.kind]
+def build_message(event: Event, integration: Integration | None) -> Message:
+    title = (f"{integration.name}: " if integration else "") + event_names.LABELS[event.kind]
     version_or_environment = event.subject.split("/")[2:3]
     lines = [" · ".join([f"By {event.actor_name}", *version_or_environment])]
     note = event.details.get("change_note") or event.details.get("reason") or event.details.get("note")
     # Notes on dead letters can quote messages, which not everyone in a channel may read.
     if note and not event.kind.startswith("letter."):
         lines.append(Truncator(note).chars(MAX_NOTE_LENGTH))
-    action, path = _link(event, integration)
+    action, path = _choose_link(event, integration)
     return Message(title, tuple(lines), action, settings.PUBLIC_URL.rstrip("/") + path)
 
 
-def _link(event: Event, integration: Integration | None) -> tuple[str, str]:
+def _choose_link(event: Event, integration: Integration | None) -> tuple[str, str]:
     if integration is None:
         return "Open the registry", "/"
-    if (found := re.search(r"/source/\d+/(redrive|letter)/(\d+)$", event.subject)) and not event.kind.endswith(
+    if (match := re.search(r"/source/\d+/(redrive|letter)/(\d+)$", event.subject)) and not event.kind.endswith(
         ".deleted"
     ):
-        return "View redrive" if found[1] == "redrive" else "View message", reverse(found[1], args=[found[2]])
+        return "View redrive" if match[1] == "redrive" else "View message", reverse(match[1], args=[match[2]])
     page, action = PAGES.get(event.kind.partition(".")[0], ("integration", "View integration"))
     return ACTIONS.get(event.kind, action), reverse(page, args=[integration.slug])

@@ -1,6 +1,6 @@
 """Descriptions of all kinds of audit events, and which of them webhooks can subscribe to."""
 
-WORDS: dict[str, str] = {
+LABELS: dict[str, str] = {
     "integration.created": "Integration created",
     "integration.deprecated": "Integration deprecated",
     "integration.retired": "Integration retired",

@@ -24,30 +24,31 @@ def record(
     data: dict[str, Any] | None = None,
 ) -> Event:
     """Record one event. Call this in the transaction of the change, after all other writes except outgoing messages."""
-    event = _event(kind, by=by, integration=integration, subject=subject, data=data)
+    event = _build_event(kind, by=by, integration=integration, subject=subject, data=data)
     event.save(force_insert=True)
-    announcements.hear(event, integration)
+    announcements.queue_deliveries(event, integration)
     return event
 
 
-def record_each(kind: str, told: Iterable[tuple[Integration, dict[str, Any]]], *, by: Person) -> None:
+def record_many(kind: str, changes: Iterable[tuple[Integration, dict[str, Any]]], *, by: Person) -> None:
     """Record the same change to many integrations: one event in the chain of each, with a common request."""
     events = [
-        _event(kind, by=by, integration=each, subject=f"integration/{each.slug}", data=data) for each, data in told
+        _build_event(kind, by=by, integration=integration, subject=f"integration/{integration.slug}", data=data)
+        for integration, data in changes
     ]
     Event.objects.bulk_create(events, batch_size=500)
 
 
-def _event(
+def _build_event(
     kind: str, *, by: Person | System | None, integration: Integration | None, subject: str, data: dict[str, Any] | None
 ) -> Event:
-    here = origin.current.get()
+    request_origin = origin.current.get()
     return Event(
         chain=integration.slug if integration else REGISTRY,
         actor=by if isinstance(by, Person) else None,
         actor_name=(by.name if by else "the registry")[:310],
-        origin_ip=here.ip[:45],
-        request_id=here.request_id[:100],
+        origin_ip=request_origin.ip[:45],
+        request_id=request_origin.request_id[:100],
         kind=kind,
         subject=subject[:300],
         data=to_canonical_bytes(data or {}).decode(),
@@ -55,7 +56,7 @@ def _event(
 
 
 @dataclass(frozen=True, slots=True)
-class Fault:
+class ChainProblem:
     """An inconsistency in the audit log."""
 
     chain: str
@@ -64,20 +65,20 @@ class Fault:
 
 
 @dataclass(slots=True)
-class Verdict:
+class VerificationResult:
     """The result of verifying the audit log."""
 
     events: int = 0
     chains: int = 0
     archived: int = 0
-    faults: list[Fault] = field(default_factory=list)
+    faults: list[ChainProblem] = field(default_factory=list)
 
     @property
     def is_whole(self) -> bool:
         return not self.faults
 
 
-def verify(*, chain: str = "") -> Verdict:
+def verify(*, chain: str = "") -> VerificationResult:
     """Verify the hashes of all events, or of those in one chain."""
     events = Event.objects.order_by("chain", "sequence")
     heads, checkpoints = ChainHead.objects.all(), ChainCheckpoint.objects.newest()
@@ -87,50 +88,56 @@ def verify(*, chain: str = "") -> Verdict:
     # Read the heads first: an event written during the check then comes after its head, instead of seeming to be
     # missing.
     ends = {head.chain: (head.sequence, head.hash) for head in heads}
-    verdict = Verdict(chains=len(ends))
-    seen: dict[str, tuple[int, str]] = {}
-    for each in checkpoints:
-        seen[each.chain] = (each.sequence, each.hash)
-        verdict.archived += each.sequence
-        if not is_signed(each):
-            verdict.faults.append(Fault(each.chain, each.sequence, "is marked as archived without a valid signature"))
+    verification = VerificationResult(chains=len(ends))
+    last_seen: dict[str, tuple[int, str]] = {}
+    for checkpoint in checkpoints:
+        last_seen[checkpoint.chain] = (checkpoint.sequence, checkpoint.hash)
+        verification.archived += checkpoint.sequence
+        if not is_signed(checkpoint):
+            verification.faults.append(
+                ChainProblem(checkpoint.chain, checkpoint.sequence, "is marked as archived without a valid signature")
+            )
     for event in streaming.each(events):
-        verdict.events += 1
-        verdict.faults += _faults(event, *seen.get(event.chain, (0, "")))
-        seen[event.chain] = (event.sequence, event.hash)
+        verification.events += 1
+        verification.faults += _check_event(event, *last_seen.get(event.chain, (0, "")))
+        last_seen[event.chain] = (event.sequence, event.hash)
         if ends.get(event.chain, (0, ""))[0] == event.sequence and ends[event.chain][1] != event.hash:
-            verdict.faults.append(Fault(event.chain, event.sequence, "is not the last event recorded for this chain"))
-    verdict.faults += _cut_tails(ends, seen)
-    return verdict
+            verification.faults.append(
+                ChainProblem(event.chain, event.sequence, "is not the last event recorded for this chain")
+            )
+    verification.faults += _check_chain_ends(ends, last_seen)
+    return verification
 
 
-def _faults(event: Event, sequence: int, previous_hash: str) -> Iterator[Fault]:
+def _check_event(event: Event, sequence: int, previous_hash: str) -> Iterator[ChainProblem]:
     if event.sequence != sequence + 1:
         missing = f"{sequence + 1}" if event.sequence == sequence + 2 else f"{sequence + 1} to {event.sequence - 1}"
-        yield Fault(event.chain, event.sequence, f"follows a gap: {missing} missing")
+        yield ChainProblem(event.chain, event.sequence, f"follows a gap: {missing} missing")
     elif event.previous_hash != previous_hash:
-        yield Fault(event.chain, event.sequence, "does not continue from the event before it")
-    if event_hash(event) != event.hash:
-        yield Fault(event.chain, event.sequence, "was changed after it was written")
+        yield ChainProblem(event.chain, event.sequence, "does not continue from the event before it")
+    if compute_event_hash(event) != event.hash:
+        yield ChainProblem(event.chain, event.sequence, "was changed after it was written")
 
 
-def _cut_tails(ends: dict[str, tuple[int, str]], seen: dict[str, tuple[int, str]]) -> Iterator[Fault]:
+def _check_chain_ends(
+    ends: dict[str, tuple[int, str]], last_seen: dict[str, tuple[int, str]]
+) -> Iterator[ChainProblem]:
     for chain, (sequence, _) in ends.items():
-        last = seen.get(chain, (0, ""))[0]
+        last = last_seen.get(chain, (0, ""))[0]
         if last < sequence:
-            yield Fault(chain, sequence, f"is missing: the chain ends at {last} and should end at {sequence}")
+            yield ChainProblem(chain, sequence, f"is missing: the chain ends at {last} and should end at {sequence}")
     # Chains that were started during the check have a head by this point.
-    begun = set(ChainHead.objects.filter(chain__in=seen.keys() - ends.keys()).values_list("chain", flat=True))
-    for chain in seen.keys() - ends.keys() - begun:
-        yield Fault(chain, seen[chain][0], "belongs to a chain whose last event is not recorded")
+    new_chains = set(ChainHead.objects.filter(chain__in=last_seen.keys() - ends.keys()).values_list("chain", flat=True))
+    for chain in last_seen.keys() - ends.keys() - new_chains:
+        yield ChainProblem(chain, last_seen[chain][0], "belongs to a chain whose last event is not recorded")
 
 
-def line(event: Event) -> bytes:
+def serialize(event: Event) -> bytes:
     """Serialize an event with exactly the texts from which its hash was computed."""
-    told = {
+    event_fields = {
         "chain": event.chain,
         "sequence": str(event.sequence),
-        "at": moment(event.at),
+        "at": format_time(event.at),
         "actor": "" if event.actor_id is None else str(event.actor_id),
         "actor_name": event.actor_name,
         "origin_ip": event.origin_ip,
@@ -141,7 +148,7 @@ def line(event: Event) -> bytes:
         "previous_hash": event.previous_hash,
         "hash": event.hash,
     }
-    return to_canonical_bytes(told) + b"\n"
+    return to_canonical_bytes(event_fields) + b"\n"
 
 
 def is_signed(checkpoint: ChainCheckpoint) -> bool:
@@ -149,13 +156,13 @@ def is_signed(checkpoint: ChainCheckpoint) -> bool:
     return signing.verify(checkpoint.statement, key_id=checkpoint.key_id, signature=checkpoint.signature)
 
 
-def event_hash(event: Event) -> str:
-    """Compute the hash of an event from its fields. `chained_hash` does the same without Django."""
-    return chained_hash(
+def compute_event_hash(event: Event) -> str:
+    """Compute the hash of an event from its fields. `hash_fields` does the same without Django."""
+    return hash_fields(
         event.previous_hash,
         event.chain,
         str(event.sequence),
-        moment(event.at),
+        format_time(event.at),
         "" if event.actor_id is None else str(event.actor_id),
         event.actor_name,
         event.origin_ip,
@@ -166,19 +173,19 @@ def event_hash(event: Event) -> str:
     )
 
 
-def chained_hash(*fields: str) -> str:
+def hash_fields(*fields: str) -> str:
     """Return the SHA-256 of the fields, each encoded as "<bytes>:<text>". The database computes the same (migration
     0002).
     """
-    return hashlib.sha256(b"".join(_length_safe(fields))).hexdigest()
+    return hashlib.sha256(b"".join(_encode_with_lengths(fields))).hexdigest()
 
 
-def moment(at: datetime) -> str:
+def format_time(at: datetime) -> str:
     """Format a time for the hash: in UTC, with microseconds."""
     return at.astimezone(UTC).strftime("%Y-%m-%dT%H:%M:%S.%fZ")
 
 
-def _length_safe(fields: Iterable[str]) -> Iterator[bytes]:
+def _encode_with_lengths(fields: Iterable[str]) -> Iterator[bytes]:
     for text in fields:
         content = text.encode()
         yield f"{len(content)}:".encode() + content

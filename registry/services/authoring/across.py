@@ -35,7 +35,7 @@ MAX_SHARING = 1_500
 """The maximum number of contracts with the same providers that are examined: those that declare a limit first, then by
 size.
 """
-MAX_NAMESAKES = 500
+MAX_SAME_NAME = 500
 """The maximum number of topics with the same names, and of events with the same types."""
 
 # `hops` is the length of the call chain, including the integration's own call. UNION removes duplicates, and LIMIT ends
@@ -89,124 +89,132 @@ ORDER BY call.id
 # aren't part of a chain.
 
 
-def findings(revision: Revision, record: DesignRecord) -> list[Finding]:
+def list_findings(revision: Revision, record: DesignRecord) -> list[Finding]:
     """Return the findings of the rules that compare this record with other integrations."""
-    own = collect_facts(record, Owner(revision.integration.slug, revision.version, revision.state))
-    return check_across(around(own), own, record)
+    own_facts = collect_facts(record, Owner(revision.integration.slug, revision.version, revision.state))
+    return check_across(load_landscape(own_facts), own_facts, record)
 
 
-def impact_of(revision: Revision, before: DesignRecord | None, after: DesignRecord) -> list[Impact]:
+def compute_impact(revision: Revision, before: DesignRecord | None, after: DesignRecord) -> list[Impact]:
     """Return the effects on other integrations if `after` replaces `before`, with at most three statements."""
     owner = Owner(revision.integration.slug, revision.version, revision.state)
     old, new = collect_facts(before, owner) if before is not None else Facts(owner), collect_facts(after, owner)
     both = Facts(owner, old.calls + new.calls, old.topics + new.topics, old.events + new.events)
-    calls, is_whole = calls_near(both)
-    topics, events = _namesakes(both)
-    return assess_impact(old, new, Facts(Owner(""), tuple(calls), tuple(topics), tuple(events)), is_complete=is_whole)
+    calls, is_complete = load_nearby_calls(both)
+    topics, events = _load_same_named(both)
+    return assess_impact(
+        old, new, Facts(Owner(""), tuple(calls), tuple(topics), tuple(events)), is_complete=is_complete
+    )
 
 
-def around(own: Facts) -> Landscape:
+def load_landscape(own_facts: Facts) -> Landscape:
     """Return the facts of a record together with all related ones, with at most three statements."""
-    calls, is_whole = calls_near(own)
-    topics, events = _namesakes(own)
-    return Landscape([*own.calls, *calls], [*own.topics, *topics], [*own.events, *events], is_complete=is_whole)
+    calls, is_complete = load_nearby_calls(own_facts)
+    topics, events = _load_same_named(own_facts)
+    return Landscape(
+        [*own_facts.calls, *calls], [*own_facts.topics, *topics], [*own_facts.events, *events], is_complete=is_complete
+    )
 
 
-def calls_near(own: Facts) -> tuple[list[Call], bool]:
+def load_nearby_calls(own_facts: Facts) -> tuple[list[Call], bool]:
     """Return the calls that can form a chain with the record's own calls, and the calls to the same providers. Also
     return whether these are all.
     """
-    mine = [each for each in own.calls if each.is_call]
-    if not mine:
+    own_calls = [call for call in own_facts.calls if call.is_call]
+    if not own_calls:
         return [], True
-    asked: dict[str, Any] = {
-        "own": own.owner.slug,
-        "providers": list({each.provider for each in mine}),
-        "consumers": list({each.consumer for each in mine}),
+    params: dict[str, Any] = {
+        "own": own_facts.owner.slug,
+        "providers": list({call.provider for call in own_calls}),
+        "consumers": list({call.consumer for call in own_calls}),
         "longest": MAX_CHAIN_LENGTH,
         "reached": MAX_REACHED,
         "sharing": MAX_SHARING,
         "most": MAX_CALLS,
     }
     with connection.cursor() as cursor:
-        cursor.execute(_NEAR, asked)
+        cursor.execute(_NEAR, params)
         rows = cursor.fetchall()
-    return [call(row) for row in rows], not rows or rows[0][-1]
+    return [build_call(row) for row in rows], not rows or rows[0][-1]
 
 
-def call(row: tuple[Any, ...]) -> Call:
+def build_call(row: tuple[Any, ...]) -> Call:
     """Convert an index row to a call: its owner, the contract, its numbers, and those that differ per environment."""
-    slug, major, minor, state, criticality, name, consumer, provider, protocol, *told, environments = row[:16]
+    slug, major, minor, state, criticality, name, consumer, provider, protocol, *numbers, environments = row[:16]
     owner = Owner(slug, f"{major}.{minor}", state, criticality)
     differing = json.loads(environments) if environments else {}
-    return Call(owner, _path("contracts", name), consumer, provider, protocol, Numbers(*told), differing)
+    return Call(owner, _build_path("contracts", name), consumer, provider, protocol, Numbers(*numbers), differing)
 
 
-def _namesakes(own: Facts) -> tuple[list[Topic], list[Event]]:
+def _load_same_named(own_facts: Facts) -> tuple[list[Topic], list[Event]]:
     """Return what other integrations say about the same topics and events."""
-    names = {each.name for each in own.topics if each.name}
-    types = {each.type for each in own.events if each.type}
+    names = {topic.name for topic in own_facts.topics if topic.name}
+    types = {event.type for event in own_facts.events if event.type}
     topics = IndexedTopic.objects.compared().filter(name__in=names) if names else IndexedTopic.objects.none()
     events = IndexedEvent.objects.compared().filter(type__in=types) if types else IndexedEvent.objects.none()
     return (
-        [topic(row) for row in _rows(topics, own, *TOPIC)],
-        [event(row) for row in _rows(events, own, *EVENT)],
+        [build_topic(row) for row in _select_foreign_rows(topics, own_facts, *TOPIC_COLUMNS)],
+        [build_event(row) for row in _select_foreign_rows(events, own_facts, *EVENT_COLUMNS)],
     )
 
 
-OWNER = [f"revision__{each}" for each in ("integration__slug", "major", "minor", "state")]
-CALL = (
-    *OWNER,
+OWNER_COLUMNS = [f"revision__{column}" for column in ("integration__slug", "major", "minor", "state")]
+CALL_COLUMNS = (
+    *OWNER_COLUMNS,
     *("criticality", "name", "consumer_slug", "provider_slug", "protocol"),
     *("attempts", "longest_ms", "total_ms", "requests_per_minute", "provider_requests_per_minute"),
     *("provider_limit_is_shared", "environments"),
 )
-TOPIC = ("name", "broker", "kind", "partitions", "key", "retention")
-EVENT = ("name", "type", "schema_hash")
+TOPIC_COLUMNS = ("name", "broker", "kind", "partitions", "key", "retention")
+EVENT_COLUMNS = ("name", "type", "schema_hash")
 
 
-def _rows(found: Any, own: Facts, *columns: str) -> Any:
-    elsewhere = found.exclude(revision__integration__slug=own.owner.slug).order_by("id")
-    return elsewhere.values_list(*OWNER, *columns)[:MAX_NAMESAKES]
+def _select_foreign_rows(queryset: Any, own_facts: Facts, *columns: str) -> Any:
+    elsewhere = queryset.exclude(revision__integration__slug=own_facts.owner.slug).order_by("id")
+    return elsewhere.values_list(*OWNER_COLUMNS, *columns)[:MAX_SAME_NAME]
 
 
-def topic(row: tuple[Any, ...]) -> Topic:
+def build_topic(row: tuple[Any, ...]) -> Topic:
     """Convert an index row to a topic."""
     slug, major, minor, state, name, broker, kind, partitions, key, retention = row
-    kept = to_seconds(retention) if retention else None
+    retention_seconds = to_seconds(retention) if retention else None
     owner = Owner(slug, f"{major}.{minor}", state)
-    return Topic(owner, _path("topics", name), name, broker, kind, partitions, key, kept)
+    return Topic(owner, _build_path("topics", name), name, broker, kind, partitions, key, retention_seconds)
 
 
-def event(row: tuple[Any, ...]) -> Event:
+def build_event(row: tuple[Any, ...]) -> Event:
     """Convert an index row to an event."""
-    slug, major, minor, state, name, kind, hashed = row
-    return Event(Owner(slug, f"{major}.{minor}", state), _path("events", name), kind, hashed)
+    slug, major, minor, state, name, kind, schema_hash = row
+    return Event(Owner(slug, f"{major}.{minor}", state), _build_path("events", name), kind, schema_hash)
 
 
-def _path(section: str, name: str) -> str:
+def _build_path(section: str, name: str) -> str:
     """Return the JSON Pointer of an item by its name, or of the section if it has none."""
     return section + pointers.format_key_step(name) if name else section
 
 
-def everything() -> list[Facts]:
+def load_all_facts() -> list[Facts]:
     """Return the facts of all integrations for comparison. Of topics and events, only those described by several
     integrations.
     """
-    told: dict[str, tuple[Owner, list[Call], list[Topic], list[Event]]] = {}
+    by_slug: dict[str, tuple[Owner, list[Call], list[Topic], list[Event]]] = {}
 
-    def of(owner: Owner) -> tuple[Owner, list[Call], list[Topic], list[Event]]:
-        return told.setdefault(owner.slug, (owner, [], [], []))
+    def get_entry(owner: Owner) -> tuple[Owner, list[Call], list[Topic], list[Event]]:
+        return by_slug.setdefault(owner.slug, (owner, [], [], []))
 
     for row in (
-        IndexedContract.objects.filter(is_compared=True, protocol__in=CALL_PROTOCOLS).order_by("id").values_list(*CALL)
+        IndexedContract.objects.filter(is_compared=True, protocol__in=CALL_PROTOCOLS)
+        .order_by("id")
+        .values_list(*CALL_COLUMNS)
     ):
-        one = call((*row[:-1], json.dumps(row[-1])))
-        of(one.owner)[1].append(one)
-    for row in IndexedTopic.objects.described_by_several("name").values_list(*OWNER, *TOPIC):
-        two = topic(row)
-        of(two.owner)[2].append(two)
-    for row in IndexedEvent.objects.described_by_several("type").values_list(*OWNER, *EVENT):
-        three = event(row)
-        of(three.owner)[3].append(three)
-    return [Facts(owner, tuple(c), tuple(t), tuple(e)) for owner, c, t, e in told.values()]
+        call = build_call((*row[:-1], json.dumps(row[-1])))
+        get_entry(call.owner)[1].append(call)
+    for row in IndexedTopic.objects.described_by_several("name").values_list(*OWNER_COLUMNS, *TOPIC_COLUMNS):
+        topic = build_topic(row)
+        get_entry(topic.owner)[2].append(topic)
+    for row in IndexedEvent.objects.described_by_several("type").values_list(*OWNER_COLUMNS, *EVENT_COLUMNS):
+        event = build_event(row)
+        get_entry(event.owner)[3].append(event)
+    return [
+        Facts(owner, tuple(calls), tuple(topics), tuple(events)) for owner, calls, topics, events in by_slug.values()
+    ]

@@ -12,7 +12,7 @@ from registry.record import documents
 from registry.record.findings import Problem
 from registry.services import locks
 from registry.services.authoring import descriptions, revisions, uploads
-from registry.services.text import Reading
+from registry.services.text import Validator
 
 
 @dataclass(frozen=True, slots=True)
@@ -29,111 +29,138 @@ def read(integration: Integration, folder: Folder, selection: Selection) -> list
     current = integration.current
     assert current is not None
     if selection.contract:
-        reading = Reading()
-        reading.slug("contract", selection.contract)
-        reading.done()
-    kept = {each.name: each for each in Description.objects.of(current)}
-    tried = _options(kept.get(selection.contract), selection)
-    found = _read(folder, tried)
-    if selection.contract and len(found.descriptions) > 1:
+        validator = Validator()
+        validator.slug("contract", selection.contract)
+        validator.done()
+    stored_by_name = {description.name: description for description in Description.objects.for_revision(current)}
+    first_options = _build_options(stored_by_name.get(selection.contract), selection)
+    imported = _read(folder, first_options)
+    if selection.contract and len(imported.descriptions) > 1:
         raise Invalid(
             [Problem("contract", "can't be given for several descriptions", "Name a main file, or no contract.")]
         )
-    name = selection.contract or _name_in(current, found.descriptions[0], kept)
-    options = _options(kept.get(name), selection)
-    options = replace(options, sides=_sides(current, found, options.sides))
-    if options.only != tried.only or (
-        options != tried and {"asyncapi", "event"} & {each.format for each in found.descriptions}
+    name = selection.contract or _find_contract_name(current, imported.descriptions[0], stored_by_name)
+    options = _build_options(stored_by_name.get(name), selection)
+    options = replace(options, sides=_choose_sides(current, imported, options.sides))
+    if options.only != first_options.only or (
+        options != first_options
+        and {"asyncapi", "event"} & {description.format for description in imported.descriptions}
     ):
-        found = _read(folder, options)
-    guessed = importers.guess_sides(found) or Sides()
-    first, *others = (replace(each, options=options) for each in found.descriptions)
+        imported = _read(folder, options)
+    guessed_sides = importers.guess_sides(imported) or Sides()
+    first, *others = (replace(description, options=options) for description in imported.descriptions)
     _refuse_empty(first)
     return [
-        updates.adapt_description(first, guessed, options.sides, name),
-        *(updates.adapt_description(each, guessed, options.sides) for each in others),
+        updates.adapt_description(first, guessed_sides, options.sides, name),
+        *(updates.adapt_description(description, guessed_sides, options.sides) for description in others),
     ]
 
 
 @transaction.atomic
-def apply(integration: Integration, found: list[importers.Description], *, by: Person) -> Revision | None:
+def apply(integration: Integration, incoming: list[importers.Description], *, by: Person) -> Revision | None:
     """Save what changed to the open draft or a new one, and return it. Return None if nothing changed."""
     permissions.require_writer(by, integration)
-    held = locks.integration(integration.pk)
-    assert held.current is not None
-    kept = {each.name: each for each in Description.objects.of(held.current)}
-    changed = [each for each in found if not descriptions.is_same(kept.get(each.name), each)]
-    if not changed:
+    locked_integration = locks.lock_integration(integration.pk)
+    assert locked_integration.current is not None
+    stored_by_name = {
+        description.name: description for description in Description.objects.for_revision(locked_integration.current)
+    }
+    changed_descriptions = [
+        description
+        for description in incoming
+        if not descriptions.is_same(stored_by_name.get(description.name), description)
+    ]
+    if not changed_descriptions:
         return None
-    draft = revisions.start_draft(held, by=by) if held.current_id == held.in_force_id else held.current
+    draft = (
+        revisions.start_draft(locked_integration, by=by)
+        if locked_integration.current_id == locked_integration.in_force_id
+        else locked_integration.current
+    )
     document = documents.dump(draft.record)
-    for each in changed:
-        updated = updates.apply_update(document, kept[each.name].document if each.name in kept else {}, each.document)
-        document = updated.document
-        descriptions.save(draft, each, by=by, conflicts=updated.conflicts)
-    path, content = next(iter(changed[0].files.items()))
-    source = uploads.Source(path or changed[0].name, uploads.digest(content), changed[0].format)
-    saved = revisions.save(draft, document, by=by, if_match=draft.etag, source=source)
-    if saved.etag == draft.etag:
+    for description in changed_descriptions:
+        update = updates.apply_update(
+            document,
+            stored_by_name[description.name].document if description.name in stored_by_name else {},
+            description.document,
+        )
+        document = update.document
+        descriptions.save(draft, description, by=by, conflicts=update.conflicts)
+    path, content = next(iter(changed_descriptions[0].files.items()))
+    source = uploads.Source(
+        path or changed_descriptions[0].name, uploads.compute_digest(content), changed_descriptions[0].format
+    )
+    saved_draft = revisions.save(draft, document, by=by, if_match=draft.etag, source=source)
+    if saved_draft.etag == draft.etag:
         # A page that was opened before must not submit a description that no one has seen.
-        saved.lock_version += 1
-        saved.save(update_fields=("lock_version",))
-    return saved
+        saved_draft.lock_version += 1
+        saved_draft.save(update_fields=("lock_version",))
+    return saved_draft
 
 
-def _options(kept: Description | None, selection: Selection) -> ImportOptions:
-    last = descriptions.options_of(kept) if kept else ImportOptions()
-    return replace(last, only=selection.only or last.only, main=selection.main_file)
+def _build_options(stored: Description | None, selection: Selection) -> ImportOptions:
+    last_options = descriptions.get_import_options(stored) if stored else ImportOptions()
+    return replace(last_options, only=selection.only or last_options.only, main=selection.main_file)
 
 
 def _read(folder: Folder, options: ImportOptions) -> ImportResult:
     only_file = folder.main or "the files"
-    with uploads.as_invalid(only_file):
-        found = importers.read_folder(folder, None, options)
-    for file, line, reference in found.missing[:1]:
+    with uploads.convert_errors(only_file):
+        imported = importers.read_folder(folder, None, options)
+    for file, line, reference in imported.missing[:1]:
         message = f"line {line or 1}: refers to {reference[:200]}, which is missing"
         raise Invalid([Problem(file, message, "Add that file, or correct the reference.")])
-    if not found.descriptions:
-        if found.format == "postman":
+    if not imported.descriptions:
+        if imported.format == "postman":
             raise Invalid([Problem(only_file, "contains a credential", "Replace it with an environment variable.")])
         raise Invalid([Problem(only_file, "is not an API description", "Import it on the page of the draft.")])
-    return found
+    return imported
 
 
-def _refuse_empty(found: importers.Description) -> None:
+def _refuse_empty(description: importers.Description) -> None:
     """A truncated file or a wrong selection would otherwise remove all operations."""
-    contracts = found.document.get("contracts", [])
-    has_calls = any(each.get("operations") or each.get("definition") for each in contracts)
-    if not (has_calls or found.document.get("events") or found.document.get("topics")):
-        message = "has no operations or channels" + (" that match the selection" if found.options.only else "")
-        raise Invalid([Problem(next(iter(found.files)), message, "Check the file and the selected tags or paths.")])
+    contracts = description.document.get("contracts", [])
+    has_calls = any(contract.get("operations") or contract.get("definition") for contract in contracts)
+    if not (has_calls or description.document.get("events") or description.document.get("topics")):
+        message = "has no operations or channels" + (" that match the selection" if description.options.only else "")
+        raise Invalid(
+            [Problem(next(iter(description.files)), message, "Check the file and the selected tags or paths.")]
+        )
 
 
-def _name_in(revision: Revision, found: importers.Description, kept: dict[str, Description]) -> str:
+def _find_contract_name(
+    revision: Revision, description: importers.Description, stored_by_name: dict[str, Description]
+) -> str:
     """Find the description's contract by its name, its title, or the operations that they share."""
-    contracts = {each["name"]: each for each in revision.document.get("contracts", []) if each.get("name")}
-    if found.name in kept or found.name in contracts:
-        return found.name
-    titled = [name for name, each in kept.items() if (each.title, each.format) == (found.title, found.format)]
-    own = found.document.get("contracts", [{}])[0]
-    calls = set(map(updates.get_call_key, own.get("operations", []))) - {""}
+    contracts = {
+        contract["name"]: contract for contract in revision.document.get("contracts", []) if contract.get("name")
+    }
+    if description.name in stored_by_name or description.name in contracts:
+        return description.name
+    same_title = [
+        name
+        for name, stored in stored_by_name.items()
+        if (stored.title, stored.format) == (description.title, description.format)
+    ]
+    imported_contract = description.document.get("contracts", [{}])[0]
+    calls = set(map(updates.get_call_key, imported_contract.get("operations", []))) - {""}
     alike = [
         name
-        for name, each in contracts.items()
-        if own
-        and name not in kept
-        and each.get("protocol") == own.get("protocol")
-        and (not each.get("operations") or not calls.isdisjoint(map(updates.get_call_key, each["operations"])))
+        for name, contract in contracts.items()
+        if imported_contract
+        and name not in stored_by_name
+        and contract.get("protocol") == imported_contract.get("protocol")
+        and (not contract.get("operations") or not calls.isdisjoint(map(updates.get_call_key, contract["operations"])))
     ]
-    return str(next((each[0] for each in (titled, alike) if len(each) == 1), found.name))
+    return str(next((names[0] for names in (same_title, alike) if len(names) == 1), description.name))
 
 
-def _sides(revision: Revision, found: ImportResult, last: Sides) -> Sides:
+def _choose_sides(revision: Revision, imported: ImportResult, last_sides: Sides) -> Sides:
     """Return the sides of the last import, or else the parties of the record."""
-    guessed = importers.guess_sides(found) or Sides()
-    stated = {each.role: each.system for each in reversed(revision.record.parties)}
+    guessed_sides = importers.guess_sides(imported) or Sides()
+    systems_by_role = {party.role: party.system for party in reversed(revision.record.parties)}
     return Sides(
-        last.provider or stated.get("provider") or guessed.provider,
-        last.consumer or stated.get("consumer") or guessed.consumer,
-        last.described or guessed.described,
+        last_sides.provider or systems_by_role.get("provider") or guessed_sides.provider,
+        last_sides.consumer or systems_by_role.get("consumer") or guessed_sides.consumer,
+        last_sides.described or guessed_sides.described,
     )

@@ -27,118 +27,133 @@ EXTENSIONS = {"proto": "proto", "graphql": "graphql"}
 
 
 @transaction.atomic
-def save(draft: Revision, found: importers.Description, *, by: Person, conflicts: Sequence[str] = ()) -> bool:
+def save(draft: Revision, incoming: importers.Description, *, by: Person, conflicts: Sequence[str] = ()) -> bool:
     """Keep a description with a draft, in place of the one with the same name. Return whether it differs."""
-    held = _held(draft, by=by)
-    if is_same(Description.objects.of(held).filter(name=found.name).first(), found):
+    locked_draft = _lock_draft(draft, by=by)
+    if is_same(Description.objects.for_revision(locked_draft).filter(name=incoming.name).first(), incoming):
         return False
-    _delete(held, found.name)
-    previous = Description.objects.of(held).filter(name=found.name).first()
-    content = _content(found)
-    entries = list(limit_entries(found.reference(), len(content)))
-    approved = _approved_entries(previous, found)
+    _delete(locked_draft, incoming.name)
+    previous = Description.objects.for_revision(locked_draft).filter(name=incoming.name).first()
+    content = _pack_content(incoming)
+    entries = list(limit_entries(incoming.reference(), len(content)))
+    approved = _load_approved_entries(previous, incoming)
     breaking = [change for entry in entries for change in find_breaking_changes(approved, entry)]
-    kept = Description.objects.create(
-        integration=held.integration,
-        revision=held,
-        name=found.name,
-        title=found.title,
-        format=found.format,
-        paths=[path or _default_path(found) for path in found.files],
+    description = Description.objects.create(
+        integration=locked_draft.integration,
+        revision=locked_draft,
+        name=incoming.name,
+        title=incoming.title,
+        format=incoming.format,
+        paths=[path or _build_default_path(incoming) for path in incoming.files],
         content=content,
         size=len(content),
-        sha256=uploads.digest(content),
-        document=found.document,
+        sha256=uploads.compute_digest(content),
+        document=incoming.document,
         options={
-            "only": found.options.only,
-            "sides": asdict(found.options.sides),
-            "domain": found.options.domain,
-            "fingerprint": _fingerprint(found),
+            "only": incoming.options.only,
+            "sides": asdict(incoming.options.sides),
+            "domain": incoming.options.domain,
+            "fingerprint": _compute_fingerprint(incoming),
         },
-        notes=_first([*conflicts, *_sentences(found.left_out)]),
-        breaking_changes=_first(breaking),
-        not_compared=_first(_list_not_compared(previous, found, breaking)),
+        notes=_limit_notes([*conflicts, *_summarize_notes(incoming.left_out)]),
+        breaking_changes=_limit_notes(breaking),
+        not_compared=_limit_notes(_list_not_compared(previous, incoming, breaking)),
         saved_by=by,
         saved_at=timezone.now(),
     )
-    ReferenceEntry.objects.bulk_create((_row(kept, entry) for entry in entries), batch_size=BATCH_SIZE)
-    _record("description.saved", held, kept, by=by)
+    ReferenceEntry.objects.bulk_create(
+        (_build_entry_row(description, entry) for entry in entries), batch_size=BATCH_SIZE
+    )
+    _record("description.saved", locked_draft, description, by=by)
     return True
 
 
 @transaction.atomic
 def remove(draft: Revision, name: str, *, by: Person) -> None:
     """Remove a description from a draft. Approved versions keep theirs, and the record doesn't change."""
-    held = _held(draft, by=by)
-    kept = Description.objects.of(held).filter(name=name).first()
-    if kept is None:
+    locked_draft = _lock_draft(draft, by=by)
+    description = Description.objects.for_revision(locked_draft).filter(name=name).first()
+    if description is None:
         return
-    if held.integration.followed_sources.filter(contract=name).exists():
+    if locked_draft.integration.followed_sources.filter(contract=name).exists():
         raise Conflict(f"{name} is read from a source.", "Stop following the source first.")
-    _delete(held, name)
+    _delete(locked_draft, name)
     Description.objects.create(
-        integration=held.integration,
-        revision=held,
+        integration=locked_draft.integration,
+        revision=locked_draft,
         name=name,
         is_removed=True,
-        sha256=kept.sha256,
+        sha256=description.sha256,
         saved_by=by,
         saved_at=timezone.now(),
     )
-    _record("description.removed", held, kept, by=by)
+    _record("description.removed", locked_draft, description, by=by)
 
 
-def is_same(kept: Description | None, found: importers.Description) -> bool:
+def is_same(stored: Description | None, incoming: importers.Description) -> bool:
     """Whether the same files were imported with the same selection."""
-    return kept is not None and kept.options.get("fingerprint") == _fingerprint(found)
+    return stored is not None and stored.options.get("fingerprint") == _compute_fingerprint(incoming)
 
 
-def _fingerprint(found: importers.Description) -> str:
+def _compute_fingerprint(description: importers.Description) -> str:
     """Ignores paths, because Git hosts name the folder in an archive after the commit."""
-    return uploads.digest(
-        json.dumps([[*map(uploads.digest, found.files.values())], sorted(found.options.only)]).encode()
+    return uploads.compute_digest(
+        json.dumps(
+            [[*map(uploads.compute_digest, description.files.values())], sorted(description.options.only)]
+        ).encode()
     )
 
 
-def options_of(kept: Description) -> ImportOptions:
+def get_import_options(description: Description) -> ImportOptions:
     """Return the options that a description was imported with."""
-    return ImportOptions(tuple(kept.options["only"]), Sides(**kept.options["sides"]), kept.options["domain"])
+    return ImportOptions(
+        tuple(description.options["only"]), Sides(**description.options["sides"]), description.options["domain"]
+    )
 
 
-def file_of(kept: Description, path: str = "") -> tuple[str, bytes] | None:
+def get_file(description: Description, path: str = "") -> tuple[str, bytes] | None:
     """Return the name and bytes of one file. Without a path, return the only file or a zip archive of all."""
-    if path and path not in kept.paths:
+    if path and path not in description.paths:
         return None
-    content = bytes(kept.content)
-    if len(kept.paths) == 1:
-        return posixpath.basename(kept.paths[0]), content
-    return (posixpath.basename(path), archives.unpack(content)[path]) if path else (f"{kept.name}.zip", content)
+    content = bytes(description.content)
+    if len(description.paths) == 1:
+        return posixpath.basename(description.paths[0]), content
+    return (posixpath.basename(path), archives.unpack(content)[path]) if path else (f"{description.name}.zip", content)
 
 
-def _held(draft: Revision, *, by: Person) -> Revision:
+def _lock_draft(draft: Revision, *, by: Person) -> Revision:
     permissions.require_writer(by, draft.integration)
-    integration, held = locks.revision(draft.pk)
-    revisions.require_open(integration, held)
-    return held
+    integration, locked_draft = locks.lock_revision(draft.pk)
+    revisions.require_open(integration, locked_draft)
+    return locked_draft
 
 
 def _delete(draft: Revision, name: str) -> None:
     Description.objects.filter(revision=draft, name=name).only("pk").delete()
 
 
-def _record(kind: str, draft: Revision, kept: Description, *, by: Person) -> None:
+def _record(kind: str, draft: Revision, description: Description, *, by: Person) -> None:
     revisions.note_contribution(draft, by=by, at=timezone.now())
-    data = {"name": kept.name, "filename": kept.paths[0], "files": len(kept.paths), "sha256": kept.sha256}
-    events.record(kind, by=by, integration=draft.integration, subject=revisions.subject(draft), data=data)
+    data = {
+        "name": description.name,
+        "filename": description.paths[0],
+        "files": len(description.paths),
+        "sha256": description.sha256,
+    }
+    events.record(kind, by=by, integration=draft.integration, subject=revisions.format_subject(draft), data=data)
 
 
-def _content(found: importers.Description) -> bytes:
-    return archives.pack(found.files.items()) if len(found.files) > 1 else next(iter(found.files.values()))
+def _pack_content(description: importers.Description) -> bytes:
+    return (
+        archives.pack(description.files.items())
+        if len(description.files) > 1
+        else next(iter(description.files.values()))
+    )
 
 
-def _default_path(found: importers.Description) -> str:
-    is_json = _content(found).lstrip().startswith((b"{", b"["))
-    return f"{found.name}.{EXTENSIONS.get(found.format, 'json' if is_json else 'yaml')}"
+def _build_default_path(description: importers.Description) -> str:
+    is_json = _pack_content(description).lstrip().startswith((b"{", b"["))
+    return f"{description.name}.{EXTENSIONS.get(description.format, 'json' if is_json else 'yaml')}"
 
 
 def _list_not_compared(previous: Description | None, new: importers.Description, breaking: list[str]) -> list[str]:
@@ -162,27 +177,27 @@ def _read_again(description: Description) -> importers.Description | None:
     content, main = bytes(description.content), description.paths[0]
     try:
         files = archives.unpack(content) if len(description.paths) > 1 else {main: content}
-        imported = importers.read_folder(Folder(files, main=main), None, options_of(description))
+        imported = importers.read_folder(Folder(files, main=main), None, get_import_options(description))
     except InvalidRecord:
         return None
     return next(iter(imported.descriptions), None)
 
 
-def _approved_entries(previous: Description | None, found: importers.Description) -> dict[str, Entry]:
+def _load_approved_entries(previous: Description | None, incoming: importers.Description) -> dict[str, Entry]:
     """Return the entries of the previous version that callers rely on."""
     if previous is None:
         return {}
     entries = ReferenceEntry.objects.filter(description=previous)
-    relied_on = entries if found.format == "proto" else entries.filter(name__in=get_used_operations(found))
+    relied_on = entries if incoming.format == "proto" else entries.filter(name__in=get_used_operations(incoming))
     return {
-        name: Entry("", name, tables={title: [Row(*each) for each in rows] for title, rows in tables})
+        name: Entry("", name, tables={title: [Row(*cells) for cells in rows] for title, rows in tables})
         for name, tables in relied_on.values_list("name", "tables")
     }
 
 
-def _row(kept: Description, entry: Entry) -> ReferenceEntry:
+def _build_entry_row(description: Description, entry: Entry) -> ReferenceEntry:
     return ReferenceEntry(
-        description=kept,
+        description=description,
         kind=entry.kind,
         name=entry.name,
         summary=entry.summary,
@@ -193,19 +208,19 @@ def _row(kept: Description, entry: Entry) -> ReferenceEntry:
     )
 
 
-def _sentences(notes: Iterable[Note]) -> list[str]:
+def _summarize_notes(notes: Iterable[Note]) -> list[str]:
     """Return each reason once, with its first place."""
     by_text: dict[str, list[Note]] = {}
-    for each in notes:
-        by_text.setdefault(each.text, []).append(each)
+    for note in notes:
+        by_text.setdefault(note.text, []).append(note)
     sentences = []
     for text, (first, *others) in by_text.items():
         place = ", ".join(filter(None, (first.file, f"line {first.line}" if first.line else "")))
-        more = f" and {len(others):,} more" if others else ""
-        sentences.append(f"{text} ({place}{more})" if place else text)
+        suffix = f" and {len(others):,} more" if others else ""
+        sentences.append(f"{text} ({place}{suffix})" if place else text)
     return sentences
 
 
-def _first(sentences: list[str]) -> list[str]:
+def _limit_notes(sentences: list[str]) -> list[str]:
     rest = sentences[MAX_NOTES:]
     return [*sentences[:MAX_NOTES], *([f"And {len(rest):,} more."] if rest else [])]

@@ -17,53 +17,62 @@ class Download:
     headers: dict[str, str]
 
 
-def download(version: Version, exporter: Exporter, contract: str = "") -> Download | None:
+def build_download(version: Version, exporter: Exporter, contract: str = "") -> Download | None:
     """Write a file. Return None if the version has no content for it."""
-    file, about = File(exporter, contract if exporter.protocol else ""), cover(version.revision, version.review)
+    file, cover = File(exporter, contract if exporter.protocol else ""), build_cover(version.revision, version.review)
     try:
-        content = file.write(version.record, about)
-    except CannotExport as refusal:
-        raise Conflict(refusal.message, refusal.fix) from None
+        content = file.write(version.record, cover)
+    except CannotExport as error:
+        raise Conflict(error.message, error.fix) from None
     media_type = exporter.media_type
     if isinstance(content, str):
         content, media_type = content.encode(), f"{media_type}; charset=utf-8"
-    headers = {"Content-Type": media_type, "Content-Disposition": f'attachment; filename="{file.name(about)}"'}
+    headers = {"Content-Type": media_type, "Content-Disposition": f'attachment; filename="{file.name(cover)}"'}
     return Download(content, headers) if content else None
 
 
-def cover(revision: Revision, earlier: Review | None = None) -> Cover:
+def build_cover(revision: Revision, earlier_review: Review | None = None) -> Cover:
     """Return the title block, the history, and the signatures of the latest round or of an earlier one."""
     integration = revision.integration
-    past = integration.revisions.filter(number__lte=revision.number).select_related("created_by").order_by("number")
-    review = earlier or Review.objects.filter(revision=revision).order_by("-round").first()
-    day = earlier.submitted_at if earlier else revision.approved_at or revision.updated_at
-    signed = [each for each in review.sign_offs.all() if each.voided_at is None] if review else []
+    past_revisions = (
+        integration.revisions.filter(number__lte=revision.number).select_related("created_by").order_by("number")
+    )
+    review = earlier_review or Review.objects.filter(revision=revision).order_by("-round").first()
+    day = earlier_review.submitted_at if earlier_review else revision.approved_at or revision.updated_at
+    sign_offs = [sign_off for sign_off in review.sign_offs.all() if sign_off.voided_at is None] if review else []
     return Cover(
         name=integration.name,
         slug=integration.slug,
-        version=(earlier or revision).version,
+        version=(earlier_review or revision).version,
         date=f"{day:%Y-%m-%d}",
         author=revision.created_by.name,
-        status=(earlier or revision).get_state_display(),
-        reviewers=tuple(each.full_name for each in signed if each.role != Role.AUTHOR),
+        status=(earlier_review or revision).get_state_display(),
+        reviewers=tuple(sign_off.full_name for sign_off in sign_offs if sign_off.role != Role.AUTHOR),
         history=tuple(
-            HistoryRow(each.version, f"{each.created_at:%Y-%m-%d}", each.created_by.name, each.change_note)
-            for each in past
+            HistoryRow(
+                past_revision.version,
+                f"{past_revision.created_at:%Y-%m-%d}",
+                past_revision.created_by.name,
+                past_revision.change_note,
+            )
+            for past_revision in past_revisions
         ),
-        signatures=tuple(row for role in Role for row in _rows(role, signed)),
+        signatures=tuple(row for role in Role for row in _build_signature_rows(role, sign_offs)),
     )
 
 
-def _rows(role: Role, signed: list[SignOff]) -> list[SignatureRow]:
+def _build_signature_rows(role: Role, sign_offs: list[SignOff]) -> list[SignatureRow]:
     """Return the signatures of one role, or an empty row if there are none."""
-    found = [
+    rows = [
         SignatureRow(
             role.label,
-            f"{each.full_name} (carried over from an earlier round)" if each.carried_signature else each.full_name,
-            f"{each.signed_at.astimezone(UTC):%Y-%m-%d %H:%M:%S} UTC",
-            f"{each.meaning} Ed25519 {each.signature}",
+            f"{sign_off.full_name} (carried over from an earlier round)"
+            if sign_off.carried_signature
+            else sign_off.full_name,
+            f"{sign_off.signed_at.astimezone(UTC):%Y-%m-%d %H:%M:%S} UTC",
+            f"{sign_off.meaning} Ed25519 {sign_off.signature}",
         )
-        for each in signed
-        if each.role == role
+        for sign_off in sign_offs
+        if sign_off.role == role
     ]
-    return found or [SignatureRow(role.label)]
+    return rows or [SignatureRow(role.label)]

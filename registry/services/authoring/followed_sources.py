@@ -19,7 +19,7 @@ from registry.services.audit import events
 from registry.services.authoring import description_updates, uploads
 from registry.services.authoring.description_updates import Selection
 from registry.services.notifications import notices
-from registry.services.text import Reading, fitted
+from registry.services.text import Validator, truncate
 
 log = logging.getLogger(__name__)
 Outcome = FollowedSource.Outcome
@@ -41,7 +41,7 @@ def follow(
 ) -> FollowedSource:
     """Read a source and follow it, or change how a known address is followed. Nothing is saved if it can't be read."""
     permissions.require_writer(by, integration)
-    url, credential = _checked(url, credential, schedule, selection)
+    url, credential = _validate_source(url, credential, schedule, selection)
     source = FollowedSource(
         integration=integration,
         url=url,
@@ -50,16 +50,16 @@ def follow(
         only=list(selection.only),
         main_file=selection.main_file,
         schedule=schedule,
-        due_at=_next_time(schedule),
+        due_at=_compute_due_time(schedule),
         followed_by=by,
         read_at=timezone.now(),
     )
-    found = _fetch(source)
-    source.contract = found[0].name if len(found) == 1 else ""
+    descriptions = _fetch(source)
+    source.contract = descriptions[0].name if len(descriptions) == 1 else ""
     with transaction.atomic():
-        _refuse_conflicts(locks.integration(integration.pk), source)
+        _refuse_conflicts(locks.lock_integration(integration.pk), source)
         source.pk = integration.followed_sources.filter(url=url).values_list("pk", flat=True).first()
-        source.outcome, source.detail = _apply(source, found, by=by)
+        source.outcome, source.detail = _apply(source, descriptions, by=by)
         source.save()
         _record("description.followed", source, by=by)
     return source
@@ -69,7 +69,7 @@ def follow(
 def unfollow(source: FollowedSource, *, by: Person) -> None:
     """Forget a source and its credential. What was imported from it stays."""
     permissions.require_writer(by, source.integration)
-    locks.integration(source.integration_id)
+    locks.lock_integration(source.integration_id)
     if FollowedSource.objects.filter(pk=source.pk).delete()[0]:
         _record("description.unfollowed", source, by=by)
 
@@ -87,8 +87,8 @@ def read_due() -> None:
     while time.monotonic() < ends_at and (source := _claim()):
         try:
             _read(source, by=source.followed_by)
-        except Exception as problem:
-            log.error("Reading source %s failed: %s at %s", source.pk, *kind_and_place(problem))
+        except Exception as error:
+            log.error("Reading source %s failed: %s at %s", source.pk, *kind_and_place(error))
             _finish(source, Outcome.FAILED, "An internal error occurred. Ask the operator to check the log.")
 
 
@@ -99,7 +99,7 @@ def _claim() -> FollowedSource | None:
     )
     source = due.select_for_update(skip_locked=True, of=("self",)).order_by("due_at").first()
     if source is not None:
-        source.due_at = _next_time(source.schedule)
+        source.due_at = _compute_due_time(source.schedule)
         source.save(update_fields=("due_at",))
     return source
 
@@ -108,14 +108,14 @@ def _read(source: FollowedSource, *, by: Person) -> None:
     try:
         if not (by.is_active and permissions.may_change(by) and permissions.may_edit(by, source.integration)):
             raise NotAllowed(f"{by.name} can no longer edit this integration.", "Follow the address again yourself.")
-        found = _fetch(source)
+        descriptions = _fetch(source)
         with transaction.atomic():
-            locks.integration(source.integration_id)
+            locks.lock_integration(source.integration_id)
             # Another reading that finished in the meantime may have seen a newer state.
             if FollowedSource.objects.filter(pk=source.pk, read_at=source.read_at).exists():
-                _finish(source, *_apply(source, found, by=by))
-    except DomainError as refused:
-        _finish(source, Outcome.FAILED, f"{refused.message.rstrip('.')}. {refused.fix}")
+                _finish(source, *_apply(source, descriptions, by=by))
+    except DomainError as error:
+        _finish(source, Outcome.FAILED, f"{error.message.rstrip('.')}. {error.fix}")
 
 
 def _fetch(source: FollowedSource) -> list[importers.Description]:
@@ -124,47 +124,53 @@ def _fetch(source: FollowedSource) -> list[importers.Description]:
         credential = sealing.box(sealing.SOURCES).decrypt(bytes(sealed)).decode() if sealed else ""
     except InvalidToken:
         raise Conflict("The token was encrypted with a different SECRET_KEY.", "Enter it again.") from None
-    with uploads.as_invalid(source.url):
+    with uploads.convert_errors(source.url):
         folder = remote_files.open_folder(source.url, credential, settings.SOURCE_NETWORKS)
     selection = Selection(source.contract, tuple(source.only), source.main_file)
     return description_updates.read(source.integration, folder, selection)
 
 
-def _apply(source: FollowedSource, found: list[importers.Description], *, by: Person) -> tuple[str, str]:
+def _apply(source: FollowedSource, descriptions: list[importers.Description], *, by: Person) -> tuple[str, str]:
     try:
-        draft = description_updates.apply(source.integration, found, by=by)
-    except Conflict as refused:
-        return Outcome.WAITING, f"The source has changed. {refused.message}"
+        draft = description_updates.apply(source.integration, descriptions, by=by)
+    except Conflict as error:
+        return Outcome.WAITING, f"The source has changed. {error.message}"
     return (Outcome.CHANGED, f"The change was saved to draft {draft.version}.") if draft else (Outcome.UNCHANGED, "")
 
 
 @transaction.atomic
 def _finish(source: FollowedSource, outcome: str, detail: str) -> None:
-    is_news = outcome == Outcome.CHANGED or (outcome == Outcome.FAILED and source.outcome != outcome)
-    source.outcome, source.detail, source.read_at = outcome, fitted(detail, 3_000), timezone.now()
+    should_notify = outcome == Outcome.CHANGED or (outcome == Outcome.FAILED and source.outcome != outcome)
+    source.outcome, source.detail, source.read_at = outcome, truncate(detail, 3_000), timezone.now()
     exists = FollowedSource.objects.filter(pk=source.pk).update(
         outcome=outcome, detail=source.detail, read_at=source.read_at
     )
-    if exists and is_news:
-        notices.source_read(source)
+    if exists and should_notify:
+        notices.notify_source_read(source)
 
 
-def _checked(url: str, credential: str, schedule: str, selection: Selection) -> tuple[str, str]:
-    reading = Reading()
-    url = reading.line("url", url.partition("#")[0], max_length=2_000)
+def _validate_source(url: str, credential: str, schedule: str, selection: Selection) -> tuple[str, str]:
+    validator = Validator()
+    url = validator.line("url", url.partition("#")[0], max_length=2_000)
     url = quote(url, safe="%/:?&=@[]+,;$!*'()", errors="replace")
-    credential = reading.line("credential", credential, max_length=4_000, required=False)
-    if wrong := outgoing_http.check_url(url, settings.SOURCE_NETWORKS) or ("is too long" if len(url) > 2_000 else ""):
-        reading.refuse("url", wrong, "Enter an address that begins with https://, and the token in its own field.")
+    credential = validator.line("credential", credential, max_length=4_000, required=False)
+    if url_problem := outgoing_http.check_url(url, settings.SOURCE_NETWORKS) or (
+        "is too long" if len(url) > 2_000 else ""
+    ):
+        validator.add_error(
+            "url", url_problem, "Enter an address that begins with https://, and the token in its own field."
+        )
     elif any(name.lower().endswith(SECRET_PARAMETERS) for name, _ in parse_qsl(urlsplit(url).query)):
-        reading.refuse("url", "contains a token, which every reader would see", "Enter the token in its own field.")
+        validator.add_error(
+            "url", "contains a token, which every reader would see", "Enter the token in its own field."
+        )
     if ":" not in credential and (not credential.isascii() or " " in credential):
-        reading.refuse("credential", "is not a token", "Enter only the token, or user:password.")
+        validator.add_error("credential", "is not a token", "Enter only the token, or user:password.")
     if schedule not in FollowedSource.Schedule.values:
-        reading.refuse("schedule", "is not one of the choices", "Choose hourly, daily or manual.")
-    reading.line("main_file", selection.main_file, max_length=300, required=False)
-    reading.line("only", ",".join(selection.only), max_length=2_000, required=False)
-    reading.done()
+        validator.add_error("schedule", "is not one of the choices", "Choose hourly, daily or manual.")
+    validator.line("main_file", selection.main_file, max_length=300, required=False)
+    validator.line("only", ",".join(selection.only), max_length=2_000, required=False)
+    validator.done()
     return url, credential
 
 
@@ -179,7 +185,7 @@ def _refuse_conflicts(integration: Integration, source: FollowedSource) -> None:
         raise Invalid([Problem("contract", f"another source is followed for {source.contract}", fix)])
 
 
-def _next_time(schedule: str) -> datetime | None:
+def _compute_due_time(schedule: str) -> datetime | None:
     return timezone.now() + INTERVALS[schedule] if schedule in INTERVALS else None
 
 

@@ -34,97 +34,99 @@ MAX_RANKED = 999
 
 
 def rewrite(
-    integration: Integration, revision: Revision, record: DesignRecord, found: list[Finding], *, at: datetime
+    integration: Integration, revision: Revision, record: DesignRecord, findings: list[Finding], *, at: datetime
 ) -> None:
     """Update the index rows of the newest version, and the columns of the integration.
 
     The caller saves the integration.
     """
-    rewrite_rows(revision, record, found)
+    rewrite_rows(revision, record, findings)
     search_entries.rewrite(integration, record)
-    project(integration, record)
-    weigh(integration, found, at=at)
+    copy_record_fields(integration, record)
+    set_finding_counts(integration, findings, at=at)
 
 
-def rewrite_rows(revision: Revision, record: DesignRecord, found: Iterable[Finding]) -> None:
+def rewrite_rows(revision: Revision, record: DesignRecord, findings: Iterable[Finding]) -> None:
     """Replace the index rows of the version."""
-    for model, made in rows(revision, record, found).items():
+    for model, new_rows in build_rows(revision, record, findings).items():
         model._default_manager.filter(revision=revision).delete()
-        model._default_manager.bulk_create(made)
+        model._default_manager.bulk_create(new_rows)
 
 
-def rows(revision: Revision, record: DesignRecord, found: Iterable[Finding]) -> dict[type[models.Model], list[Any]]:
+def build_rows(
+    revision: Revision, record: DesignRecord, findings: Iterable[Finding]
+) -> dict[type[models.Model], list[Any]]:
     """Return the unsaved index rows of the version, by table."""
     return {
-        IndexedParty: _parties(revision, record),
-        IndexedContract: _contracts(revision, record),
-        IndexedTopic: _topics(revision, record),
-        IndexedEvent: _events(revision, record),
-        IndexedFinding: _findings(revision, found),
+        IndexedParty: _build_party_rows(revision, record),
+        IndexedContract: _build_contract_rows(revision, record),
+        IndexedTopic: _build_topic_rows(revision, record),
+        IndexedEvent: _build_event_rows(revision, record),
+        IndexedFinding: _build_finding_rows(revision, findings),
     }
 
 
-def weigh(integration: Integration, found: Iterable[Finding], *, at: datetime) -> None:
+def set_finding_counts(integration: Integration, findings: Iterable[Finding], *, at: datetime) -> None:
     """Update the integration's columns with the number of findings. The caller saves it."""
-    counted = Counter(each.severity for each in found)
-    integration.errors, integration.warnings = counted[Severity.ERROR], counted[Severity.WARNING]
+    counts = Counter(finding.severity for finding in findings)
+    integration.errors, integration.warnings = counts[Severity.ERROR], counts[Severity.WARNING]
     integration.findings_rank = min(integration.errors, MAX_RANKED) * 1_000 + min(integration.warnings, MAX_RANKED)
     integration.checked_at = at
 
 
-def project(integration: Integration, record: DesignRecord) -> None:
+def copy_record_fields(integration: Integration, record: DesignRecord) -> None:
     """Update the integration's columns from its record. The caller saves it."""
     integration.project = record.overview.project or ""
     integration.type = record.overview.type or ""
     integration.criticality = record.overview.criticality or ""
     integration.criticality_rank = 1 + CRITICALITIES.index(integration.criticality) if integration.criticality else 0
     integration.purpose = record.overview.purpose or ""
-    integration.search_text = search_text(integration, record)
+    integration.search_text = build_search_text(integration, record)
 
 
-def search_text(integration: Integration, record: DesignRecord) -> str:
+def build_search_text(integration: Integration, record: DesignRecord) -> str:
     """Return all words by which a list search can find the integration, in lower case."""
     words: list[str | None] = [integration.name, integration.slug, integration.project]
-    words += [each.system for each in record.parties] + [each.team for each in record.parties]
-    words += [each.name for each in record.contracts]
-    words += [each.name for each in record.topics]
-    words += [word for each in record.events for word in (each.name, each.type)]
+    words += [party.system for party in record.parties] + [party.team for party in record.parties]
+    words += [contract.name for contract in record.contracts]
+    words += [topic.name for topic in record.topics]
+    words += [word for event in record.events for word in (event.name, event.type)]
     words.append(integration.purpose)
     return "\n".join(dict.fromkeys(word.lower() for word in words if word))[:MAX_SEARCH_TEXT_LENGTH]
 
 
-def _parties(revision: Revision, record: DesignRecord) -> list[IndexedParty]:
-    slugs = [each.system for each in record.parties if each.system]
-    known = dict(System.objects.filter(slug__in=slugs).values_list("slug", "id")) if slugs else {}
+def _build_party_rows(revision: Revision, record: DesignRecord) -> list[IndexedParty]:
+    slugs = [party.system for party in record.parties if party.system]
+    system_ids = dict(System.objects.filter(slug__in=slugs).values_list("slug", "id")) if slugs else {}
     return [
         IndexedParty(
             revision=revision,
-            role=each.role or "",
-            system_slug=each.system or "",
-            system_id=known.get(each.system or ""),
-            team_slug=each.team or "",
-            contact=each.contact or "",
+            role=party.role or "",
+            system_slug=party.system or "",
+            system_id=system_ids.get(party.system or ""),
+            team_slug=party.team or "",
+            contact=party.contact or "",
         )
-        for each in record.parties
+        for party in record.parties
     ]
 
 
-def _contracts(revision: Revision, record: DesignRecord) -> list[IndexedContract]:
-    owner = revision.integration
-    is_compared = owner.in_force_id in (None, revision.pk) and owner.state != Integration.State.RETIRED
+def _build_contract_rows(revision: Revision, record: DesignRecord) -> list[IndexedContract]:
+    integration = revision.integration
+    is_compared = integration.in_force_id in (None, revision.pk) and integration.state != Integration.State.RETIRED
     return [
         IndexedContract(
             revision=revision,
-            name=each.name or "",
-            protocol=each.protocol or "",
-            consumer_slug=each.consumer or "",
-            provider_slug=each.provider or "",
+            name=contract.name or "",
+            protocol=contract.protocol or "",
+            consumer_slug=contract.consumer or "",
+            provider_slug=contract.provider or "",
             criticality=record.overview.criticality or "",
-            **asdict(compute_numbers(each.policy)),
-            environments=compute_overrides(each.policy),
+            **asdict(compute_numbers(contract.policy)),
+            environments=compute_overrides(contract.policy),
             is_compared=is_compared,
         )
-        for each in record.contracts
+        for contract in record.contracts
     ]
 
 
@@ -133,52 +135,52 @@ def mark_compared(integration: Integration) -> None:
     integration was retired.
     """
     revision = integration.in_force_id or integration.current_id
-    is_its_own = Q(revision=None if integration.state == Integration.State.RETIRED else revision)
+    is_compared = Q(revision=None if integration.state == Integration.State.RETIRED else revision)
     rows = IndexedContract.objects.filter(revision__integration=integration)
-    rows.update(is_compared=ExpressionWrapper(is_its_own, models.BooleanField()))
+    rows.update(is_compared=ExpressionWrapper(is_compared, models.BooleanField()))
 
 
-def _topics(revision: Revision, record: DesignRecord) -> list[IndexedTopic]:
-    ordering = {each.topic: each for each in record.ordering}
+def _build_topic_rows(revision: Revision, record: DesignRecord) -> list[IndexedTopic]:
+    orderings = {ordering.topic: ordering for ordering in record.ordering}
     return [
         IndexedTopic(
             revision=revision,
-            name=each.name or "",
-            kind=each.kind or "",
-            broker=each.broker or "",
-            partitions=each.partitions,
-            replication_factor=each.replication_factor,
-            retention=each.retention or "",
-            key=each.key or "",
-            producer=each.producer or "",
-            consumer_groups=list(each.consumer_groups),
-            dead_letter=each.dead_letter or "",
-            ordering=(said := ordering.get(each.name, NO_ORDERING)).guarantee or "",
-            ordering_scope=said.scope or "",
+            name=topic.name or "",
+            kind=topic.kind or "",
+            broker=topic.broker or "",
+            partitions=topic.partitions,
+            replication_factor=topic.replication_factor,
+            retention=topic.retention or "",
+            key=topic.key or "",
+            producer=topic.producer or "",
+            consumer_groups=list(topic.consumer_groups),
+            dead_letter=topic.dead_letter or "",
+            ordering=(topic_ordering := orderings.get(topic.name, NO_ORDERING)).guarantee or "",
+            ordering_scope=topic_ordering.scope or "",
             deduplication=record.deduplication.strategy or "",
             deduplication_window=record.deduplication.window or "",
         )
-        for each in record.topics
+        for topic in record.topics
     ]
 
 
-def _events(revision: Revision, record: DesignRecord) -> list[IndexedEvent]:
+def _build_event_rows(revision: Revision, record: DesignRecord) -> list[IndexedEvent]:
     return [
         IndexedEvent(
             revision=revision,
-            name=each.name or "",
-            type=each.type or "",
-            publisher_slug=each.published_by or "",
-            consumer_slugs=list(each.consumed_by),
-            schema_hash=hash_schema(each.data_schema) if each.data_schema else "",
+            name=event.name or "",
+            type=event.type or "",
+            publisher_slug=event.published_by or "",
+            consumer_slugs=list(event.consumed_by),
+            schema_hash=hash_schema(event.data_schema) if event.data_schema else "",
         )
-        for each in record.events
+        for event in record.events
     ]
 
 
-def _findings(revision: Revision, found: Iterable[Finding]) -> list[IndexedFinding]:
-    counted = Counter((each.code, str(each.severity)) for each in found)
+def _build_finding_rows(revision: Revision, findings: Iterable[Finding]) -> list[IndexedFinding]:
+    counts = Counter((finding.code, str(finding.severity)) for finding in findings)
     return [
         IndexedFinding(revision=revision, code=code, severity=severity, count=count)
-        for (code, severity), count in counted.items()
+        for (code, severity), count in counts.items()
     ]

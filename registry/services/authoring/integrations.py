@@ -13,7 +13,7 @@ from registry.record.findings import Problem
 from registry.services.audit import events
 from registry.services.authoring import revisions
 from registry.services.authoring.uploads import Source
-from registry.services.text import Reading
+from registry.services.text import Validator
 
 RESERVED = frozenset({"new", "stream", events.REGISTRY})
 """Slugs that are used in URLs, or as the name of an audit chain."""
@@ -34,12 +34,12 @@ def create(
     `source` is the file the document was imported from.
     """
     permissions.require_creator(by)
-    reading = Reading()
-    name = reading.line("name", name)
-    slug = reading.slug("slug", slug, reserved=RESERVED)
-    project = reading.line("project", project, max_length=300, required=False)
-    reading.done()
-    record = revisions.parse(_with_project(document or {}, project))
+    validator = Validator()
+    name = validator.line("name", name)
+    slug = validator.slug("slug", slug, reserved=RESERVED)
+    project = validator.line("project", project, max_length=300, required=False)
+    validator.done()
+    record = revisions.parse(_add_project(document or {}, project))
     now = timezone.now()
     integration = Integration(slug=slug, name=name, created_by=by, created_at=now, updated_at=now)
     _insert(integration)
@@ -50,7 +50,7 @@ def create(
     integration.current = draft
     integration.save()
     data: dict[str, Any] = {"name": name, "version": draft.version, "content_hash": draft.content_hash}
-    data |= {"imported": source.told} if source else {}
+    data |= {"imported": source.event_data} if source else {}
     events.record("integration.created", by=by, integration=integration, subject=f"integration/{slug}", data=data)
     return integration
 
@@ -60,11 +60,11 @@ def _insert(integration: Integration) -> None:
         with transaction.atomic():
             integration.save(force_insert=True)
     except IntegrityError:
-        taken = Problem("slug", f"{integration.slug} is taken", "Choose another name, or open that integration.")
-        raise Invalid([taken]) from None
+        problem = Problem("slug", f"{integration.slug} is taken", "Choose another name, or open that integration.")
+        raise Invalid([problem]) from None
 
 
-def _with_project(document: Mapping[str, Any], project: str) -> Mapping[str, Any]:
+def _add_project(document: Mapping[str, Any], project: str) -> Mapping[str, Any]:
     overview = document.get("overview", {})
     if not project or not isinstance(overview, Mapping):
         return document

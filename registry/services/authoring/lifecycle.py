@@ -15,10 +15,10 @@ from registry.services import locks
 from registry.services.audit import events
 from registry.services.authoring import indexing
 from registry.services.notifications import notices
-from registry.services.text import Reading
+from registry.services.text import Validator
 
-RECENTLY = timedelta(hours=1)
-ENDINGS = {
+RECENT_USE_WINDOW = timedelta(hours=1)
+STATE_EVENTS = {
     Integration.State.DEPRECATED: "integration.deprecated",
     Integration.State.RETIRED: "integration.retired",
 }
@@ -34,13 +34,13 @@ class Use:
     last_seen: datetime
 
 
-def uses(integration: Integration, *, now: datetime | None = None) -> list[Use]:
+def list_uses(integration: Integration, *, now: datetime | None = None) -> list[Use]:
     """Return which systems reported within the last hour that they use the settings, the most instances first."""
-    since = (now or timezone.now()) - RECENTLY
+    since = (now or timezone.now()) - RECENT_USE_WINDOW
     reports = InstanceReport.objects.filter(integration=integration, reported_at__gte=since).order_by()
     grouped = reports.values_list("instance__system__name", "environment__name")
-    found = grouped.annotate(count=Count("id"), last=Max("reported_at")).order_by("-count")
-    return [Use(*each) for each in found]
+    rows = grouped.annotate(count=Count("id"), last=Max("reported_at")).order_by("-count")
+    return [Use(*row) for row in rows]
 
 
 def needs_second_person(integration: Integration) -> bool:
@@ -52,13 +52,15 @@ def needs_second_person(integration: Integration) -> bool:
 @transaction.atomic
 def deprecate(integration: Integration, *, by: Person, reason: str = "") -> Integration:
     """Mark an integration as deprecated: it shouldn't be used for new purposes, but its settings are still served."""
-    held = _held(integration, by=by)
-    reason = _reason(reason, required=False)
-    if held.state != Integration.State.ACTIVE:
-        raise Conflict(f"{held.name} is {held.get_state_display().lower()}; it cannot be deprecated.")
-    _move(held, Integration.State.DEPRECATED, {"reason": reason}, by=by)
-    notices.integration_changed(held, "deprecated", reason, by=by)
-    return held
+    locked_integration = _lock_for_state_change(integration, by=by)
+    reason = _validate_reason(reason, required=False)
+    if locked_integration.state != Integration.State.ACTIVE:
+        raise Conflict(
+            f"{locked_integration.name} is {locked_integration.get_state_display().lower()}; it cannot be deprecated."
+        )
+    _set_state(locked_integration, Integration.State.DEPRECATED, {"reason": reason}, by=by)
+    notices.notify_state_changed(locked_integration, "deprecated", reason, by=by)
+    return locked_integration
 
 
 @transaction.atomic
@@ -67,92 +69,107 @@ def retire(integration: Integration, *, by: Person, reason: str) -> Integration:
 
     For a critical integration this is only a request, which an approver has to confirm.
     """
-    held = _held(integration, by=by)
-    reason = _reason(reason, required=True)
-    if held.state == Integration.State.RETIRED:
-        raise Conflict(f"{held.name} is retired already.")
-    if not needs_second_person(held):
-        _retire(held, reason, by=by)
-        return held
-    if held.retirement_requested_at is not None:
-        raise Conflict(f"Retiring {held.name} was requested already.", "An approver can approve it.")
-    held.retirement_requested_at, held.retirement_requested_by, held.retirement_reason = timezone.now(), by, reason
-    _save_request(held)
-    _record("integration.retirement_requested", held, {"reason": reason}, by=by)
-    notices.retirement_requested(held)
-    return held
+    locked_integration = _lock_for_state_change(integration, by=by)
+    reason = _validate_reason(reason, required=True)
+    if locked_integration.state == Integration.State.RETIRED:
+        raise Conflict(f"{locked_integration.name} is retired already.")
+    if not needs_second_person(locked_integration):
+        _retire(locked_integration, reason, by=by)
+        return locked_integration
+    if locked_integration.retirement_requested_at is not None:
+        raise Conflict(f"Retiring {locked_integration.name} was requested already.", "An approver can approve it.")
+    (
+        locked_integration.retirement_requested_at,
+        locked_integration.retirement_requested_by,
+        locked_integration.retirement_reason,
+    ) = timezone.now(), by, reason
+    _save_request(locked_integration)
+    _record("integration.retirement_requested", locked_integration, {"reason": reason}, by=by)
+    notices.notify_retirement_requested(locked_integration)
+    return locked_integration
 
 
 @transaction.atomic
 def agree_to_retire(integration: Integration, *, by: Person) -> Integration:
     """Retire an integration, as requested by another user."""
-    held = _requested(integration)
-    permissions.require_retirement_approver(by, held)
-    requested_by, reason = held.retirement_requested_by, held.retirement_reason
+    locked_integration = _lock_with_request(integration)
+    permissions.require_retirement_approver(by, locked_integration)
+    requested_by, reason = locked_integration.retirement_requested_by, locked_integration.retirement_reason
     assert requested_by is not None
-    _clear_request(held)
-    _retire(held, reason, by=by, requested_by=requested_by.username)
-    return held
+    _clear_request(locked_integration)
+    _retire(locked_integration, reason, by=by, requested_by=requested_by.username)
+    return locked_integration
 
 
 @transaction.atomic
-def keep(integration: Integration, *, by: Person) -> Integration:
+def decline_retirement(integration: Integration, *, by: Person) -> Integration:
     """Decline the request to retire an integration, or withdraw one's own request."""
-    held = _requested(integration)
-    requested_by = held.retirement_requested_by
+    locked_integration = _lock_with_request(integration)
+    requested_by = locked_integration.retirement_requested_by
     assert requested_by is not None
-    if by.pk != requested_by.pk and not permissions.may_agree_to_retire(by, held):
+    if by.pk != requested_by.pk and not permissions.may_agree_to_retire(by, locked_integration):
         raise NotAllowed("Only an approver or the person who requested it can end this request.", "Ask an approver.")
-    _clear_request(held)
-    _record("integration.retirement_declined", held, {"requested_by": requested_by.username}, by=by)
-    notices.retirement_declined(held, requested_by, by=by)
-    return held
+    _clear_request(locked_integration)
+    _record("integration.retirement_declined", locked_integration, {"requested_by": requested_by.username}, by=by)
+    notices.notify_retirement_declined(locked_integration, requested_by, by=by)
+    return locked_integration
 
 
-def _held(integration: Integration, *, by: Person) -> Integration:
+def _lock_for_state_change(integration: Integration, *, by: Person) -> Integration:
     permissions.require_state_changer(by, integration)
-    held = locks.integration(integration.pk)
-    if held.reviews.open().exists():
-        raise Conflict(f"{held.name} has an open review.", "Withdraw the review first.")
-    return held
+    locked_integration = locks.lock_integration(integration.pk)
+    if locked_integration.reviews.open().exists():
+        raise Conflict(f"{locked_integration.name} has an open review.", "Withdraw the review first.")
+    return locked_integration
 
 
-def _requested(integration: Integration) -> Integration:
-    held = locks.integration(integration.pk)
-    if held.retirement_requested_at is None:
-        raise Conflict(f"There is no request to retire {held.name} now.", "Open the page again to see its state.")
-    if held.reviews.open().exists():
-        raise Conflict(f"{held.name} has an open review.", "Withdraw the review first.")
-    return held
+def _lock_with_request(integration: Integration) -> Integration:
+    locked_integration = locks.lock_integration(integration.pk)
+    if locked_integration.retirement_requested_at is None:
+        raise Conflict(
+            f"There is no request to retire {locked_integration.name} now.", "Open the page again to see its state."
+        )
+    if locked_integration.reviews.open().exists():
+        raise Conflict(f"{locked_integration.name} has an open review.", "Withdraw the review first.")
+    return locked_integration
 
 
-def _reason(text: str, *, required: bool) -> str:
-    reading = Reading()
-    reason = reading.prose("reason", text, max_length=2_000, required=required)
-    reading.done()
+def _validate_reason(text: str, *, required: bool) -> str:
+    validator = Validator()
+    reason = validator.clean_text("reason", text, max_length=2_000, required=required)
+    validator.done()
     return reason
 
 
-def _retire(held: Integration, reason: str, *, by: Person, **more: str) -> None:
-    _move(held, Integration.State.RETIRED, {"reason": reason, **more}, by=by)
-    notices.integration_changed(held, "retired", reason, by=by)
+def _retire(integration: Integration, reason: str, *, by: Person, **extra_data: str) -> None:
+    _set_state(integration, Integration.State.RETIRED, {"reason": reason, **extra_data}, by=by)
+    notices.notify_state_changed(integration, "retired", reason, by=by)
 
 
-def _move(held: Integration, to: Integration.State, told: dict[str, Any], *, by: Person) -> None:
-    before, held.state, held.updated_at = held.state, to, timezone.now()
-    held.save(update_fields=("state", "updated_at"))
-    indexing.mark_compared(held)
-    _record(ENDINGS[to], held, {"before": {"state": str(before)}, "after": {"state": str(to)}, **told}, by=by)
+def _set_state(integration: Integration, state: Integration.State, event_data: dict[str, Any], *, by: Person) -> None:
+    before, integration.state, integration.updated_at = integration.state, state, timezone.now()
+    integration.save(update_fields=("state", "updated_at"))
+    indexing.mark_compared(integration)
+    _record(
+        STATE_EVENTS[state],
+        integration,
+        {"before": {"state": str(before)}, "after": {"state": str(state)}, **event_data},
+        by=by,
+    )
 
 
-def _clear_request(held: Integration) -> None:
-    held.retirement_requested_at, held.retirement_requested_by, held.retirement_reason = None, None, ""
-    _save_request(held)
+def _clear_request(integration: Integration) -> None:
+    integration.retirement_requested_at, integration.retirement_requested_by, integration.retirement_reason = (
+        None,
+        None,
+        "",
+    )
+    _save_request(integration)
 
 
-def _save_request(held: Integration) -> None:
-    held.save(update_fields=("retirement_requested_at", "retirement_requested_by", "retirement_reason"))
+def _save_request(integration: Integration) -> None:
+    integration.save(update_fields=("retirement_requested_at", "retirement_requested_by", "retirement_reason"))
 
 
-def _record(kind: str, held: Integration, data: dict[str, Any], *, by: Person) -> None:
-    events.record(kind, by=by, integration=held, subject=f"integration/{held.slug}", data=data)
+def _record(kind: str, integration: Integration, data: dict[str, Any], *, by: Person) -> None:
+    events.record(kind, by=by, integration=integration, subject=f"integration/{integration.slug}", data=data)

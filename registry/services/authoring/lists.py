@@ -8,7 +8,7 @@ from registry.models import ListPreference, Person, SavedView
 from registry.models.lists import LISTS, MAX_QUERY_LENGTH
 from registry.record.findings import Problem
 from registry.services.audit import events
-from registry.services.text import Reading
+from registry.services.text import Validator
 
 MAX_VIEWS = 100
 MAX_NAME_LENGTH = 60
@@ -19,17 +19,17 @@ def save(*, page: str, name: str, query: str, is_shared: bool = False, by: Perso
     """Save the current filters of a list under a name. A view of the same name is replaced."""
     if is_shared:
         permissions.require_changer(by)
-    name = _name(name)
+    name = _validate_name(name)
     if page not in LISTS or len(query) > MAX_QUERY_LENGTH:
         raise Invalid([Problem("query", "can't be saved as a view", "Use fewer filters.")])
-    mine = SavedView.objects.filter(owner=by, page=page)
-    held = mine.select_for_update().filter(name=name).first()
-    if held is None and mine.count() >= MAX_VIEWS:
+    own_views = SavedView.objects.filter(owner=by, page=page)
+    existing_view = own_views.select_for_update().filter(name=name).first()
+    if existing_view is None and own_views.count() >= MAX_VIEWS:
         raise Conflict(f"You have {MAX_VIEWS} views of this list.", "Delete one you no longer use.")
-    before = _said(held) if held else None
-    said = {"query": query, "is_shared": is_shared}
-    view, _ = SavedView.objects.update_or_create(owner=by, page=page, name=name, defaults=said)
-    _after(view, before, by=by)
+    before = _describe_view(existing_view) if existing_view else None
+    defaults = {"query": query, "is_shared": is_shared}
+    view, _ = SavedView.objects.update_or_create(owner=by, page=page, name=name, defaults=defaults)
+    _finish_change(view, before, by=by)
     return view
 
 
@@ -38,25 +38,25 @@ def change(view: SavedView, *, name: str, is_shared: bool, by: Person) -> SavedV
     """Rename a view, or change whether it is shared."""
     if is_shared:
         permissions.require_changer(by)
-    held = _own(view, by=by)
-    before = _said(held)
-    held.name, held.is_shared = _name(name), is_shared
+    locked_view = _lock_own_view(view, by=by)
+    before = _describe_view(locked_view)
+    locked_view.name, locked_view.is_shared = _validate_name(name), is_shared
     try:
         with transaction.atomic():
-            held.save()
+            locked_view.save()
     except IntegrityError:
         raise Invalid([Problem("name", "is the name of another view of yours", "Choose another name.")]) from None
-    _after(held, before, by=by)
-    return held
+    _finish_change(locked_view, before, by=by)
+    return locked_view
 
 
 @transaction.atomic
 def delete(view: SavedView, *, by: Person) -> None:
     """Delete a view. Users who had it as their default see the full list again."""
-    held = _own(view, by=by)
-    before = _said(held)
-    held.delete()
-    _tell("view.deleted", view, before, {}, by=by)
+    locked_view = _lock_own_view(view, by=by)
+    before = _describe_view(locked_view)
+    locked_view.delete()
+    _record_change("view.deleted", view, before, {}, by=by)
 
 
 @transaction.atomic
@@ -73,32 +73,34 @@ def choose_columns(page: str, columns: list[str], *, by: Person) -> None:
     ListPreference.objects.update_or_create(person=by, page=page, defaults={"columns": columns})
 
 
-def _own(view: SavedView, *, by: Person) -> SavedView:
+def _lock_own_view(view: SavedView, *, by: Person) -> SavedView:
     if view.owner_id != by.pk:
         raise NotAllowed(f"Only {view.owner.name} can change this view.", "Save a copy as your own view.")
     return SavedView.objects.select_for_update().get(pk=view.pk)
 
 
-def _name(text: str) -> str:
-    reading = Reading()
-    name = reading.line("name", text, max_length=MAX_NAME_LENGTH)
-    reading.done()
+def _validate_name(text: str) -> str:
+    validator = Validator()
+    name = validator.line("name", text, max_length=MAX_NAME_LENGTH)
+    validator.done()
     return name
 
 
-def _after(view: SavedView, before: dict[str, object] | None, *, by: Person) -> None:
+def _finish_change(view: SavedView, before: dict[str, object] | None, *, by: Person) -> None:
     if not view.is_shared:
         # A view that isn't shared can't remain the default of other users.
         ListPreference.objects.filter(default_view=view).exclude(person=by).update(default_view=None)
-    _tell("view.changed" if before else "view.saved", view, before or {}, _said(view), by=by)
+    _record_change("view.changed" if before else "view.saved", view, before or {}, _describe_view(view), by=by)
 
 
-def _tell(kind: str, view: SavedView, before: dict[str, object], after: dict[str, object], *, by: Person) -> None:
+def _record_change(
+    kind: str, view: SavedView, before: dict[str, object], after: dict[str, object], *, by: Person
+) -> None:
     """Record an event if the view is or was shared. Changes to private views aren't logged."""
     if before != after and (before.get("is_shared") or after.get("is_shared")):
         subject = f"view/{view.page}/{view.owner.username}/{view.name}"
         events.record(kind, by=by, subject=subject, data={"before": before, "after": after})
 
 
-def _said(view: SavedView) -> dict[str, object]:
+def _describe_view(view: SavedView) -> dict[str, object]:
     return {"name": view.name, "query": view.query, "is_shared": view.is_shared}

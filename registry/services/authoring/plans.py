@@ -13,7 +13,7 @@ from registry.record import documents
 from registry.record.findings import Finding, InvalidRecord, Severity
 from registry.rules import house
 from registry.services.authoring import integrations, readiness, revisions, uploads
-from registry.services.text import Reading
+from registry.services.text import Validator
 
 INVALID = "invalid-file"
 FORMAT = "record file"
@@ -22,7 +22,7 @@ Action = Literal["create", "start_draft", "update_draft", "none"]
 
 
 @dataclass(frozen=True, slots=True)
-class Request:
+class PlanRequest:
     """The texts of files by path. Each is named after its integration."""
 
     files: dict[str, str]
@@ -51,24 +51,24 @@ class Step:
         return f"{self.current.version} {self.current.state} {self.current.etag}" if self.current else "new"
 
 
-def plan(request: Request, *, by: Person) -> list[Step]:
+def build_plan(request: PlanRequest, *, by: Person) -> list[Step]:
     """Raises Invalid for broken house rules. A broken record becomes findings."""
-    with uploads.as_invalid("house_rules"):
+    with uploads.convert_errors("house_rules"):
         rules = [] if request.house_rules is None else read_house_rules(request.house_rules)
     slugs = Counter(map(get_stem, request.files))
     current = {}
-    for each in Integration.objects.filter(slug__in=slugs).select_related("current", "in_force"):
-        assert each.current is not None
-        each.current.integration = each
-        current[each.slug] = each.current
+    for integration in Integration.objects.filter(slug__in=slugs).select_related("current", "in_force"):
+        assert integration.current is not None
+        integration.current.integration = integration
+        current[integration.slug] = integration.current
     steps = [Step(path, get_stem(path), current.get(get_stem(path))) for path in sorted(request.files)]
     for step in steps:
         try:
             step.file = _read(step, request.files[step.path], is_unique=slugs[step.slug] == 1)
-        except InvalidRecord as refused:
+        except InvalidRecord as error:
             step.findings = [
-                (each.line or 1, Finding(INVALID, Severity.ERROR, each.path, f"{each.message}.", each.fix))
-                for each in refused.problems
+                (problem.line or 1, Finding(INVALID, Severity.ERROR, problem.path, f"{problem.message}.", problem.fix))
+                for problem in error.problems
             ]
             step.obstacles = ["The file is invalid."]
         else:
@@ -78,29 +78,29 @@ def plan(request: Request, *, by: Person) -> list[Step]:
 
 
 def _read(step: Step, text: str, *, is_unique: bool) -> RecordFile:
-    file, reading = read_record(text), Reading()
-    if reading.slug("file name", step.slug, reserved=integrations.RESERVED) != step.slug or not is_unique:
-        reading.refuse(
+    file, validator = read_record(text), Validator()
+    if validator.slug("file name", step.slug, reserved=integrations.RESERVED) != step.slug or not is_unique:
+        validator.add_error(
             "file name", "has spaces, or is used by another file too", "Name one file after each integration."
         )
-    reading.line("name", file.name, required=False)
-    if reading.problems:
-        raise InvalidRecord(reading.problems)
+    validator.line("name", file.name, required=False)
+    if validator.problems:
+        raise InvalidRecord(validator.problems)
     return file
 
 
 def _check(step: Step, file: RecordFile, rules: list[house.HouseRule]) -> None:
     revision = step.current or Revision(integration=Integration(slug=step.slug), number=1, major=0, minor=1)
-    found = [*revisions.found_in(revision, file.record), *house.check(file.record, rules)]
-    step.findings = sorted(((file.find_line(each.path), each) for each in found), key=lambda each: each[0])
-    last = readiness.last_justifications(revision.integration, found) if step.current else {}
-    warnings = {each.key for each in found if each.severity == Severity.WARNING}
-    step.justifications = last | {
+    findings = [*revisions.check_record(revision, file.record), *house.check(file.record, rules)]
+    step.findings = sorted(((file.find_line(finding.path), finding) for finding in findings), key=lambda pair: pair[0])
+    last_justifications = readiness.load_last_justifications(revision.integration, findings) if step.current else {}
+    warnings = {finding.key for finding in findings if finding.severity == Severity.WARNING}
+    step.justifications = last_justifications | {
         key: text for key, text in file.justifications.items() if key in warnings and text.strip()
     }
 
 
-def _decide(step: Step, file: RecordFile, request: Request, *, by: Person) -> None:
+def _decide(step: Step, file: RecordFile, request: PlanRequest, *, by: Person) -> None:
     current, content_hash = step.current, documents.hash_content(file.record)
     if current is None:
         step.action = "create"
@@ -109,13 +109,13 @@ def _decide(step: Step, file: RecordFile, request: Request, *, by: Person) -> No
     step.submits = request.submit and _needs_review(current, content_hash)
     if step.action == "none" and not step.submits:
         return
-    if obstacle := _obstacle(step, force=request.force, by=by):
+    if obstacle := _find_obstacle(step, force=request.force, by=by):
         step.obstacles.append(obstacle)
-    for _, each in step.findings if step.submits else ():
-        if each.severity == Severity.ERROR:
-            step.obstacles.append(f"Fix the error {each.key}.")
-        elif each.severity == Severity.WARNING and each.key not in step.justifications:
-            step.obstacles.append(f'Fix the warning, or add to justifications: "{each.key}": <reason>')
+    for _, finding in step.findings if step.submits else ():
+        if finding.severity == Severity.ERROR:
+            step.obstacles.append(f"Fix the error {finding.key}.")
+        elif finding.severity == Severity.WARNING and finding.key not in step.justifications:
+            step.obstacles.append(f'Fix the warning, or add to justifications: "{finding.key}": <reason>')
 
 
 def _needs_review(current: Revision | None, content_hash: str) -> bool:
@@ -123,11 +123,11 @@ def _needs_review(current: Revision | None, content_hash: str) -> bool:
     if current is None:
         return True
     in_force = current.integration.in_force
-    last = current.reviews.order_by("-round").values_list("content_hash", flat=True).first()
-    return content_hash not in (last, in_force.content_hash if in_force else None)
+    last_hash = current.reviews.order_by("-round").values_list("content_hash", flat=True).first()
+    return content_hash not in (last_hash, in_force.content_hash if in_force else None)
 
 
-def _obstacle(step: Step, *, force: bool, by: Person) -> str:
+def _find_obstacle(step: Step, *, force: bool, by: Person) -> str:
     current = step.current
     if not permissions.may_edit(by, current.integration if current else None):
         return "You can't edit this integration. Use the token of one of its architects."
@@ -137,14 +137,14 @@ def _obstacle(step: Step, *, force: bool, by: Person) -> str:
         return "The integration is retired. Remove the file."
     if current.state == Revision.State.IN_REVIEW:
         return f"Version {current.version} is in review. Wait for its approval, or withdraw it."
-    if step.action == "update_draft" and not force and (name := _last_editor(current)):
+    if step.action == "update_draft" and not force and (name := _find_last_editor(current)):
         return f"{name} edited draft {current.version} in the registry. Add those edits to the file, then use --force."
     return ""
 
 
-def _last_editor(draft: Revision) -> str:
+def _find_last_editor(draft: Revision) -> str:
     """Return who last changed the draft, unless that change came from a file like this one."""
     if draft.based_on and draft.based_on.content_hash == draft.content_hash:
         return ""
-    last = Event.objects.filter(chain=draft.integration.slug, kind__in=EDITS).order_by("-sequence").first()
-    return last.actor_name if last and last.details.get("imported", {}).get("format") != FORMAT else ""
+    last_edit = Event.objects.filter(chain=draft.integration.slug, kind__in=EDITS).order_by("-sequence").first()
+    return last_edit.actor_name if last_edit and last_edit.details.get("imported", {}).get("format") != FORMAT else ""

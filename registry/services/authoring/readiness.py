@@ -20,14 +20,20 @@ class Readiness:
         return self.verdict.name == "harmless" and not self.open_findings
 
 
-def of(draft: Revision) -> Readiness:
-    found = revisions.findings(draft)
-    justifications = last_justifications(draft.integration, found)
-    still_open = [each for each in found if each.severity != Severity.HINT and each.key not in justifications]
+def assess(draft: Revision) -> Readiness:
+    findings = revisions.list_findings(draft)
+    justifications = load_last_justifications(draft.integration, findings)
+    still_open = [
+        finding for finding in findings if finding.severity != Severity.HINT and finding.key not in justifications
+    ]
     return Readiness(verdicts.judge_draft(draft.based_on, draft), still_open, justifications)
 
 
-def last_justifications(integration: Integration, found: list[Finding]) -> dict[str, str]:
+def load_last_justifications(integration: Integration, findings: list[Finding]) -> dict[str, str]:
     """Return the justifications that these warnings had in the last review."""
     last = integration.reviews.order_by("-submitted_at", "-id").values_list("justifications", flat=True).first() or {}
-    return {each.key: last[each.key] for each in found if each.severity == Severity.WARNING and each.key in last}
+    return {
+        finding.key: last[finding.key]
+        for finding in findings
+        if finding.severity == Severity.WARNING and finding.key in last
+    }

@@ -20,11 +20,11 @@ from registry.services.audit import events
 from registry.services.authoring import across, indexing
 from registry.services.authoring.uploads import Source
 from registry.services.catalogue import entries
-from registry.services.text import Reading
+from registry.services.text import Validator
 
-MAX_CHANGES_TOLD = 50
-MAX_VALUE_LENGTH_TOLD = 200
-FOUND = "_found_on_saving"
+MAX_LOGGED_CHANGES = 50
+MAX_LOGGED_VALUE_LENGTH = 200
+FINDINGS_ATTRIBUTE = "_found_on_saving"
 """The attribute in which a version object caches the findings of its last save."""
 MAX_SAVES_READ = 50
 """The number of recent saves that are searched for other authors."""
@@ -34,17 +34,23 @@ MAX_SAVES_READ = 50
 def start_draft(integration: Integration, *, by: Person) -> Revision:
     """Start the next version as a copy of the one in force."""
     permissions.require_writer(by, integration)
-    held = locks.integration(integration.pk)
-    _refuse_retired(held)
-    if _open_revision(held) is not None:
+    locked_integration = locks.lock_integration(integration.pk)
+    _refuse_retired(locked_integration)
+    if _get_open_revision(locked_integration) is not None:
         raise Conflict("A draft already exists.", "Continue with that draft.")
-    draft = _next(held, by=by)
+    draft = _build_successor(locked_integration, by=by)
     base = draft.based_on
     assert base is not None
-    write(held, draft, base.record, at=draft.created_at)
-    held.current = draft
-    held.save()
-    events.record("revision.started", by=by, integration=held, subject=subject(draft), data={"based_on": base.version})
+    write(locked_integration, draft, base.record, at=draft.created_at)
+    locked_integration.current = draft
+    locked_integration.save()
+    events.record(
+        "revision.started",
+        by=by,
+        integration=locked_integration,
+        subject=format_subject(draft),
+        data={"based_on": base.version},
+    )
     return draft
 
 
@@ -57,49 +63,54 @@ def restore(
     `if_match` is the open draft's ETag. If the content is the same, the draft stays unchanged.
     """
     permissions.require_writer(by, integration)
-    reading = Reading()
-    for each in set(sections) - set(SECTIONS):
-        reading.refuse("sections", f"{each[:40]!r} is not a section", f"Choose from {', '.join(SECTIONS)}.")
-    reading.done()
-    held = locks.integration(integration.pk)
-    _refuse_retired(held)
-    told = {"restored": version.number, "sections": [each for each in SECTIONS if each in sections or not sections]}
-    opened = _open_revision(held)
-    if opened is None:
-        return _restore_into_new(held, version, told, by=by)
-    held, draft = locks.revision(opened.pk)
-    require_open(held, draft)
+    validator = Validator()
+    for section in set(sections) - set(SECTIONS):
+        validator.add_error("sections", f"{section[:40]!r} is not a section", f"Choose from {', '.join(SECTIONS)}.")
+    validator.done()
+    locked_integration = locks.lock_integration(integration.pk)
+    _refuse_retired(locked_integration)
+    event_data = {
+        "restored": version.number,
+        "sections": [section for section in SECTIONS if section in sections or not sections],
+    }
+    open_revision = _get_open_revision(locked_integration)
+    if open_revision is None:
+        return _restore_into_new(locked_integration, version, event_data, by=by)
+    locked_integration, draft = locks.lock_revision(open_revision.pk)
+    require_open(locked_integration, draft)
     require_fresh(draft, if_match)
-    record = _with_sections(draft.record, version.record, told["sections"])
-    return replace(held, draft, record, by=by, kind="revision.restored", told=told)
+    record = _copy_sections(draft.record, version.record, event_data["sections"])
+    return replace(locked_integration, draft, record, by=by, kind="revision.restored", event_data=event_data)
 
 
-def _restore_into_new(held: Integration, version: Version, told: dict[str, Any], *, by: Person) -> Revision:
-    draft = _next(held, by=by)
+def _restore_into_new(
+    integration: Integration, version: Version, event_data: dict[str, Any], *, by: Person
+) -> Revision:
+    draft = _build_successor(integration, by=by)
     base = draft.based_on
     assert base is not None
-    record = _with_sections(base.record, version.record, told["sections"])
+    record = _copy_sections(base.record, version.record, event_data["sections"])
     if documents.hash_content(record) == base.content_hash:
         raise Conflict(f"Version {base.version}, which is in force, is identical.", "Start a new draft.")
-    write(held, draft, record, at=draft.created_at)
+    write(integration, draft, record, at=draft.created_at)
     note_contribution(draft, by=by, at=draft.created_at)
-    held.current = draft
-    held.save()
-    data = {**told, "based_on": base.version, "changes": _changes(base.record, record)}
-    events.record("revision.restored", by=by, integration=held, subject=subject(draft), data=data)
+    integration.current = draft
+    integration.save()
+    data = {**event_data, "based_on": base.version, "changes": _summarize_changes(base.record, record)}
+    events.record("revision.restored", by=by, integration=integration, subject=format_subject(draft), data=data)
     return draft
 
 
-def _with_sections(record: DesignRecord, other: DesignRecord, sections: Collection[str]) -> DesignRecord:
-    return parse(documents.dump(record.model_copy(update={each: getattr(other, each) for each in sections})))
+def _copy_sections(record: DesignRecord, other: DesignRecord, sections: Collection[str]) -> DesignRecord:
+    return parse(documents.dump(record.model_copy(update={section: getattr(other, section) for section in sections})))
 
 
-def _open_revision(integration: Integration) -> Revision | None:
+def _get_open_revision(integration: Integration) -> Revision | None:
     """Return the version in draft or review, or None if the newest version is in force."""
     return integration.current if integration.current_id != integration.in_force_id else None
 
 
-def _next(integration: Integration, *, by: Person) -> Revision:
+def _build_successor(integration: Integration, *, by: Person) -> Revision:
     """Return the unsaved successor of the version in force."""
     base = integration.in_force
     if base is None:
@@ -122,12 +133,12 @@ def save(
     """Replace the whole document. Nothing happens if it is unchanged. `source` is the file it was imported from."""
     permissions.require_writer(by, draft.integration)
     record = parse(document)
-    integration, held = locks.revision(draft.pk)
-    require_open(integration, held)
-    require_fresh(held, if_match)
+    integration, locked_draft = locks.lock_revision(draft.pk)
+    require_open(integration, locked_draft)
+    require_fresh(locked_draft, if_match)
     if source is None:
-        return replace(integration, held, record, by=by)
-    return replace(integration, held, record, by=by, kind=IMPORTED, told={"imported": source.told})
+        return replace(integration, locked_draft, record, by=by)
+    return replace(integration, locked_draft, record, by=by, kind=IMPORTED, event_data={"imported": source.event_data})
 
 
 @transaction.atomic
@@ -136,56 +147,62 @@ def save_section(draft: Revision, section: str, value: Any, *, by: Person, if_ma
     permissions.require_writer(by, draft.integration)
     if section not in SECTIONS:
         raise Invalid([Problem(section, "is not a section of a design record", f"Choose from {', '.join(SECTIONS)}.")])
-    integration, held = locks.revision(draft.pk)
-    require_open(integration, held)
-    require_fresh(held, if_match)
-    record = parse({**documents.dump(held.record), section: value})
-    return replace(integration, held, record, by=by)
+    integration, locked_draft = locks.lock_revision(draft.pk)
+    require_open(integration, locked_draft)
+    require_fresh(locked_draft, if_match)
+    record = parse({**documents.dump(locked_draft.record), section: value})
+    return replace(integration, locked_draft, record, by=by)
 
 
-def findings(revision: Revision) -> list[Finding]:
+def list_findings(revision: Revision) -> list[Finding]:
     """Return the findings of a version, including the rules that use the catalog and other integrations."""
-    return found_in(revision, revision.record)
+    return check_record(revision, revision.record)
 
 
-def found_in(revision: Revision, record: DesignRecord) -> list[Finding]:
+def check_record(revision: Revision, record: DesignRecord) -> list[Finding]:
     """Return the findings of a record as if it were the content of this version, as the user may read them."""
-    return scoping.redacted(found_in_full(revision, record))
+    return scoping.redacted(check_record_unredacted(revision, record))
 
 
-def found_in_full(revision: Revision, record: DesignRecord) -> list[Finding]:
+def check_record_unredacted(revision: Revision, record: DesignRecord) -> list[Finding]:
     """Return the same with the details of all other integrations, for storing."""
     with scoping.lifted():
-        return sort_findings(record, [*check(record, entries.names_in(record)), *across.findings(revision, record)])
+        return sort_findings(
+            record, [*check(record, entries.load_catalog(record)), *across.list_findings(revision, record)]
+        )
 
 
-def found_on_saving(revision: Revision, record: DesignRecord) -> list[Finding]:
+def check_record_cached(revision: Revision, record: DesignRecord) -> list[Finding]:
     """Return the same, but reuse the findings of the last save if it stored this record. For pages that respond to a
     save.
     """
-    saved_hash, found = revision.__dict__.get(FOUND, ("", []))
-    return list(found) if saved_hash and saved_hash == documents.hash_content(record) else found_in(revision, record)
+    saved_hash, findings = revision.__dict__.get(FINDINGS_ATTRIBUTE, ("", []))
+    return (
+        list(findings)
+        if saved_hash and saved_hash == documents.hash_content(record)
+        else check_record(revision, record)
+    )
 
 
-def others_since(revision: Revision, etag: str, *, than: Person, section: str = "") -> list[str]:
+def list_other_editors(revision: Revision, etag: str, *, exclude: Person, section: str = "") -> list[str]:
     """Return the names of other users who saved the version, or one of its sections, since the state with this ETag,
     the latest first.
     """
-    saved = Event.objects.filter(
-        chain=revision.integration.slug, kind__in=(SAVED, IMPORTED), subject=subject(revision)
+    save_events = Event.objects.filter(
+        chain=revision.integration.slug, kind__in=(SAVED, IMPORTED), subject=format_subject(revision)
     ).order_by("-sequence")[:MAX_SAVES_READ]
     names = []
-    for event in saved:
+    for event in save_events:
         details = event.details
-        is_here = not section or any(_is_of(section, each["path"]) for each in details["changes"])
-        if is_here and event.actor_id != than.pk:
+        affects_section = not section or any(_affects_section(section, change["path"]) for change in details["changes"])
+        if affects_section and event.actor_id != exclude.pk:
             names.append(event.actor_name)
         if details["before"]["etag"] == etag:
             break
     return list(dict.fromkeys(names))
 
 
-def _is_of(section: str, path: str) -> bool:
+def _affects_section(section: str, path: str) -> bool:
     """Whether a logged change affects this section. An entry without a path, which summarizes the rest of a long list,
     may.
     """
@@ -196,8 +213,8 @@ def parse(document: Mapping[str, Any]) -> DesignRecord:
     """Parse a document. Raises Invalid with one problem for each invalid value."""
     try:
         return documents.parse(document)
-    except InvalidRecord as refused:
-        raise Invalid(refused.problems) from None
+    except InvalidRecord as error:
+        raise Invalid(error.problems) from None
 
 
 def write(integration: Integration, revision: Revision, record: DesignRecord, *, at: datetime) -> None:
@@ -209,9 +226,9 @@ def write(integration: Integration, revision: Revision, record: DesignRecord, *,
     revision.updated_at = integration.updated_at = at
     revision.__dict__.pop("record", None)
     revision.save()
-    found = found_in(revision, record)
-    revision.__dict__[FOUND] = (revision.content_hash, found)
-    indexing.rewrite(integration, revision, record, found, at=at)
+    findings = check_record(revision, record)
+    revision.__dict__[FINDINGS_ATTRIBUTE] = (revision.content_hash, findings)
+    indexing.rewrite(integration, revision, record, findings, at=at)
 
 
 def note_contribution(revision: Revision, *, by: Person, at: datetime) -> None:
@@ -219,54 +236,54 @@ def note_contribution(revision: Revision, *, by: Person, at: datetime) -> None:
     Contribution.objects.get_or_create(revision=revision, person=by, defaults={"first_at": at})
 
 
-def subject(revision: Revision) -> str:
+def format_subject(revision: Revision) -> str:
     """Return the subject of audit events about a version."""
     return f"integration/{revision.integration.slug}/{revision.version}"
 
 
 def replace(
     integration: Integration,
-    held: Revision,
+    draft: Revision,
     record: DesignRecord,
     *,
     by: Person,
     kind: str = SAVED,
-    told: Mapping[str, Any] | None = None,
+    event_data: Mapping[str, Any] | None = None,
 ) -> Revision:
     """Replace the record of a draft whose rows the caller has locked. Nothing happens if it is unchanged."""
-    before, old_hash, old_etag = held.record, held.content_hash, held.etag
+    before, old_hash, old_etag = draft.record, draft.content_hash, draft.etag
     if documents.hash_content(record) == old_hash:
-        return held
+        return draft
     now = timezone.now()
-    held.lock_version += 1
-    write(integration, held, record, at=now)
+    draft.lock_version += 1
+    write(integration, draft, record, at=now)
     integration.save()
-    note_contribution(held, by=by, at=now)
+    note_contribution(draft, by=by, at=now)
     data = {
-        **(told or {}),
+        **(event_data or {}),
         "before": {"etag": old_etag, "content_hash": old_hash},
-        "after": {"etag": held.etag, "content_hash": held.content_hash},
-        "changes": _changes(before, record),
+        "after": {"etag": draft.etag, "content_hash": draft.content_hash},
+        "changes": _summarize_changes(before, record),
     }
-    events.record(kind, by=by, integration=integration, subject=subject(held), data=data)
-    return held
+    events.record(kind, by=by, integration=integration, subject=format_subject(draft), data=data)
+    return draft
 
 
-def _changes(before: DesignRecord, after: DesignRecord) -> list[dict[str, str]]:
+def _summarize_changes(before: DesignRecord, after: DesignRecord) -> list[dict[str, str]]:
     """Summarize the changes for the audit log. The event also contains hashes of the full content."""
     changes = compare(before, after)
-    told = [
-        {"path": each.path, "kind": each.kind, "before": _short(each.before), "after": _short(each.after)}
-        for each in changes[:MAX_CHANGES_TOLD]
+    summaries = [
+        {"path": change.path, "kind": change.kind, "before": _shorten(change.before), "after": _shorten(change.after)}
+        for change in changes[:MAX_LOGGED_CHANGES]
     ]
-    if len(changes) > MAX_CHANGES_TOLD:
-        told.append({"path": "", "kind": f"{len(changes) - MAX_CHANGES_TOLD} more", "before": "", "after": ""})
-    return told
+    if len(changes) > MAX_LOGGED_CHANGES:
+        summaries.append({"path": "", "kind": f"{len(changes) - MAX_LOGGED_CHANGES} more", "before": "", "after": ""})
+    return summaries
 
 
-def _short(value: Any) -> str:
+def _shorten(value: Any) -> str:
     text = "" if value is None else value if isinstance(value, str) else documents.to_canonical_bytes(value).decode()
-    return text if len(text) <= MAX_VALUE_LENGTH_TOLD else f"{text[: MAX_VALUE_LENGTH_TOLD - 1]}…"
+    return text if len(text) <= MAX_LOGGED_VALUE_LENGTH else f"{text[: MAX_LOGGED_VALUE_LENGTH - 1]}…"
 
 
 def _refuse_retired(integration: Integration) -> None:

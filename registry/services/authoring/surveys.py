@@ -14,52 +14,54 @@ from registry.services.authoring import across
 
 MAX_UNSURVEYED = timedelta(minutes=15)
 """The maximum age of a comparison. It catches changes that were committed late and missed."""
-MAX_KEPT = 10_000
+MAX_STORED_FINDINGS = 10_000
 """The maximum number of findings stored, the most severe first."""
 _LOCK = 7_316_402
 
 
-def take() -> Survey | None:
+def run() -> Survey | None:
     """Compare all integrations. Return None if nothing has changed, or if another worker is doing it."""
     with transaction.atomic():
-        return _take() if _is_alone() else None
+        return _run() if _try_lock() else None
 
 
-def _take() -> Survey | None:
+def _run() -> Survey | None:
     now, newest = timezone.now(), Integration.objects.aggregate(at=Max("updated_at"))["at"]
     last = Survey.objects.first()
     if last is not None and last.covers == newest and last.taken_at > now - MAX_UNSURVEYED:
         return None
-    known = across.everything()
-    seen = survey(known)
+    all_facts = across.load_all_facts()
+    findings = survey(all_facts)
     SurveyFinding.objects.all().delete()
     Survey.objects.all().delete()
-    looked_at = Integration.objects.exclude(state=Integration.State.RETIRED).count()
-    taken = Survey.objects.create(taken_at=now, covers=newest, integrations=looked_at, found=len(seen))
-    SurveyFinding.objects.bulk_create(_rows(taken, seen[:MAX_KEPT]), batch_size=1_000)
-    return taken
+    integration_count = Integration.objects.exclude(state=Integration.State.RETIRED).count()
+    new_survey = Survey.objects.create(taken_at=now, covers=newest, integrations=integration_count, found=len(findings))
+    SurveyFinding.objects.bulk_create(_build_rows(new_survey, findings[:MAX_STORED_FINDINGS]), batch_size=1_000)
+    return new_survey
 
 
-def _rows(taken: Survey, seen: Iterable[CrossFinding]) -> Iterator[SurveyFinding]:
-    seen = list(seen)
-    known = dict(Integration.objects.filter(slug__in={each.slug for each in seen}).values_list("slug", "pk"))
-    for each in seen:
-        found = each.finding
+def _build_rows(new_survey: Survey, findings: Iterable[CrossFinding]) -> Iterator[SurveyFinding]:
+    findings = list(findings)
+    integration_ids = dict(
+        Integration.objects.filter(slug__in={entry.slug for entry in findings}).values_list("slug", "pk")
+    )
+    for entry in findings:
+        finding = entry.finding
         yield SurveyFinding(
-            survey=taken,
-            integration_id=known[each.slug],
-            version=each.version,
-            state=each.state,
-            code=found.code,
-            severity=found.severity,
-            path=found.path,
-            message=found.message,
-            fix=found.fix,
-            elsewhere=[asdict(other) for other in found.others],
+            survey=new_survey,
+            integration_id=integration_ids[entry.slug],
+            version=entry.version,
+            state=entry.state,
+            code=finding.code,
+            severity=finding.severity,
+            path=finding.path,
+            message=finding.message,
+            fix=finding.fix,
+            elsewhere=[asdict(other) for other in finding.others],
         )
 
 
-def _is_alone() -> bool:
+def _try_lock() -> bool:
     """Take a lock until the end of the transaction. Return whether no other worker has it."""
     with connection.cursor() as cursor:
         cursor.execute("SELECT pg_try_advisory_xact_lock(%s)", [_LOCK])

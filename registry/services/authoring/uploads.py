@@ -20,8 +20,8 @@ from registry.importers.folders import in_file
 from registry.models import Person, Upload
 from registry.record.findings import InvalidRecord
 
-KEPT_FOR = timedelta(days=1)
-MAX_KEPT = 20
+RETENTION = timedelta(days=1)
+MAX_UPLOADS = 20
 """The maximum number of files per user. The oldest one is deleted first."""
 MAX_NAME_LENGTH = 200
 MAX_SELECTED = 200
@@ -38,7 +38,7 @@ class Source:
     sections: tuple[str, ...] = ()
 
     @property
-    def told(self) -> dict[str, Any]:
+    def event_data(self) -> dict[str, Any]:
         """Return the data for an event."""
         return {
             "filename": self.filename,
@@ -48,73 +48,75 @@ class Source:
         }
 
 
-def keep(content: bytes, *, filename: str, format: str = "", by: Person) -> Upload:  # noqa: A002
+def validate_and_store(content: bytes, *, filename: str, format: str = "", by: Person) -> Upload:  # noqa: A002
     """Store a file if it can be parsed. Otherwise raise Invalid with the position of the error."""
     permissions.require_importer(by)
-    name = plain_name(filename)
+    name = clean_filename(filename)
     return store(content, filename=name, format=read(content, name, format).format, by=by)
 
 
 @transaction.atomic
 def store(content: bytes, *, filename: str, format: str, by: Person) -> Upload:  # noqa: A002
     """Store a file that the caller has checked."""
-    kept = Upload.objects.create(
+    upload = Upload.objects.create(
         person=by,
-        filename=plain_name(filename) or PASTED,
+        filename=clean_filename(filename) or PASTED,
         format=format,
         content=content,
-        sha256=digest(content),
+        sha256=compute_digest(content),
         created_at=timezone.now(),
     )
-    beyond = Upload.objects.filter(person=by).order_by("-created_at", "key").values_list("pk", flat=True)[MAX_KEPT:]
-    Upload.objects.filter(pk__in=list(beyond)).delete()
-    return kept
+    excess_keys = (
+        Upload.objects.filter(person=by).order_by("-created_at", "key").values_list("pk", flat=True)[MAX_UPLOADS:]
+    )
+    Upload.objects.filter(pk__in=list(excess_keys)).delete()
+    return upload
 
 
 def find(key: uuid.UUID, *, by: Person) -> Upload | None:
     """Return the file with this key if this user uploaded it within the last day."""
-    return Upload.objects.filter(pk=key, person=by, created_at__gt=_oldest(timezone.now())).first()
+    return Upload.objects.filter(pk=key, person=by, created_at__gt=_compute_cutoff(timezone.now())).first()
 
 
-def read(content: bytes, filename: str, format: str = "", asked: ImportOptions = ImportOptions()) -> ImportResult:  # noqa: A002, B008
+def read(content: bytes, filename: str, format: str = "", options: ImportOptions = ImportOptions()) -> ImportResult:  # noqa: A002, B008
     """Parse a file or zip archive. Raises Invalid with the position of the error."""
-    with as_invalid():
+    with convert_errors():
         return importers.read_folder(
-            Folder.from_upload(content, "" if filename == PASTED else filename), format or None, asked
+            Folder.from_upload(content, "" if filename == PASTED else filename), format or None, options
         )
 
 
-def selected(text: str) -> tuple[str, ...]:
+def split_selection(text: str) -> tuple[str, ...]:
     """Split tags, paths or channels that are separated by commas."""
-    return tuple(each.strip()[:300] for each in text.split(",") if each.strip())[:MAX_SELECTED]
+    return tuple(part.strip()[:300] for part in text.split(",") if part.strip())[:MAX_SELECTED]
 
 
 @contextmanager
-def as_invalid(filename: str = "") -> Iterator[None]:
+def convert_errors(filename: str = "") -> Iterator[None]:
     """Convert the errors of importers to those of services."""
     try:
         with in_file(filename):
             yield
-    except InvalidRecord as refused:
-        raise Invalid(refused.problems) from None
+    except InvalidRecord as error:
+        raise Invalid(error.problems) from None
 
 
-def digest(content: bytes) -> str:
+def compute_digest(content: bytes) -> str:
     """Return the SHA-256 of the file in hexadecimal."""
     return hashlib.sha256(content).hexdigest()
 
 
-def plain_name(filename: str) -> str:
+def clean_filename(filename: str) -> str:
     """Return the file name without directories and unprintable characters."""
-    last = filename.replace("\\", "/").rpartition("/")[2]
-    return "".join(each for each in last if each.isprintable()).strip()[-MAX_NAME_LENGTH:]
+    basename = filename.replace("\\", "/").rpartition("/")[2]
+    return "".join(char for char in basename if char.isprintable()).strip()[-MAX_NAME_LENGTH:]
 
 
 def prune() -> int:
     """Delete files that were uploaded more than a day ago."""
-    deleted, _ = Upload.objects.filter(created_at__lte=_oldest(timezone.now())).delete()
+    deleted, _ = Upload.objects.filter(created_at__lte=_compute_cutoff(timezone.now())).delete()
     return deleted
 
 
-def _oldest(now: datetime) -> datetime:
-    return now - KEPT_FOR
+def _compute_cutoff(now: datetime) -> datetime:
+    return now - RETENTION

@@ -4,7 +4,7 @@ from dataclasses import dataclass, field
 from typing import Literal
 
 from registry import diff
-from registry.models import Description, Revision, Version, version_of
+from registry.models import Description, Revision, Version, to_version
 from registry.record import DesignRecord
 
 
@@ -62,4 +62,4 @@ def judge(old: Version | None, new: Version) -> Verdict:
 
 def judge_draft(base: Revision | None, draft: Revision) -> Verdict:
     """Judge the current text of a version against `base`, the version in force."""
-    return judge(version_of(base) if base else None, version_of(draft))
+    return judge(to_version(base) if base else None, to_version(draft))

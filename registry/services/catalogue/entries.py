@@ -14,7 +14,7 @@ from registry.rules import Catalog
 from registry.services import locks, search_entries
 from registry.services.audit import events
 from registry.services.notifications import notices
-from registry.services.text import Reading
+from registry.services.text import Validator
 
 Row = TypeVar("Row", Team, System, Environment)
 
@@ -32,19 +32,19 @@ def save_team(
 ) -> Team:
     """Create or update a team. Leads and members replace the current ones; None keeps them."""
     permissions.require_catalog_editor(by)
-    reading = Reading()
+    validator = Validator()
     fields = {
-        "name": reading.line("name", name),
-        "contact": reading.line("contact", contact, max_length=300, required=False),
+        "name": validator.line("name", name),
+        "contact": validator.line("contact", contact, max_length=300, required=False),
         "is_platform": is_platform,
     }
-    slug = reading.slug("slug", slug)
-    reading.done()
+    slug = validator.slug("slug", slug)
+    validator.done()
     team, before, after = _save(Team, slug, fields)
     if leads is not None or members is not None:
         before["people"], after["people"] = _replace_people(team, leads, members)
-    search_entries.keep(search_entries.of_team(team))
-    _tell("team", slug, before, after, by=by)
+    search_entries.save_catalog_row(search_entries.build_team_row(team))
+    _record_change("team", slug, before, after, by=by)
     return team
 
 
@@ -53,19 +53,19 @@ def save_system(*, slug: str, name: str, description: str = "", team: Team | Non
     """Create or update a system. Records that mention it are linked to it. Architects can only create systems."""
     if not permissions.may_manage_catalog(by):
         _require_new_system(slug, by=by)
-    reading = Reading()
+    validator = Validator()
     fields = {
-        "name": reading.line("name", name),
-        "description": reading.prose("description", description, required=False),
+        "name": validator.line("name", name),
+        "description": validator.clean_text("description", description, required=False),
         "team_id": team and team.pk,
     }
-    slug = reading.slug("slug", slug)
-    reading.done()
+    slug = validator.slug("slug", slug)
+    validator.done()
     system, before, after = _save(System, slug, fields)
     if not before:
         IndexedParty.objects.filter(system_slug=slug).update(system=system)
-    search_entries.keep(search_entries.of_system(system))
-    _tell("system", slug, before, after, by=by)
+    search_entries.save_catalog_row(search_entries.build_system_row(system))
+    _record_change("system", slug, before, after, by=by)
     return system
 
 
@@ -86,32 +86,32 @@ def save_environment(
     here at once.
     """
     permissions.require_catalog_editor(by)
-    reading = Reading()
+    validator = Validator()
     fields = {
-        "name": reading.line("name", name),
+        "name": validator.line("name", name),
         "position": position,
         "is_production": is_production,
-        "purpose": reading.line("purpose", purpose, max_length=300, required=False),
+        "purpose": validator.line("purpose", purpose, max_length=300, required=False),
         "promoted_from_id": promoted_from and promoted_from.pk,
         "release_policy": str(
             Environment.ReleasePolicy.PROMOTE if promoted_from else Environment.ReleasePolicy.AT_ONCE
         ),
     }
-    slug = reading.slug("slug", slug)
-    if promoted_from is not None and slug in _sources(promoted_from):
-        reading.refuse("promoted_from", "is promoted from this one", "Choose an earlier environment.")
+    slug = validator.slug("slug", slug)
+    if promoted_from is not None and slug in _lock_promotion_chain(promoted_from):
+        validator.add_error("promoted_from", "is promoted from this one", "Choose an earlier environment.")
     if not 0 <= position <= 1_000:
-        reading.refuse("position", "is not a valid position", "Write a number from 0 to 1,000.")
-    reading.done()
+        validator.add_error("position", "is not a valid position", "Write a number from 0 to 1,000.")
+    validator.done()
     environment, before, after = _save(Environment, slug, fields)
     ReleaseCounter.objects.get_or_create(environment=environment)
-    search_entries.keep(search_entries.of_environment(environment))
-    _tell("environment", slug, before, after, by=by)
+    search_entries.save_catalog_row(search_entries.build_environment_row(environment))
+    _record_change("environment", slug, before, after, by=by)
     return environment
 
 
 @contextmanager
-def adding(
+def add_imported(
     teams: Mapping[str, Mapping[str, str]], systems: Mapping[str, Mapping[str, str]], *, by: Person
 ) -> Iterator[None]:
     """Add imported teams and systems by slug, in one transaction with the block.
@@ -119,27 +119,31 @@ def adding(
     Their events come after the block, because they lock the chain that every sign-in writes to.
     """
     (permissions.require_catalog_editor if teams else permissions.require_landscape_importer)(by)
-    added: list[tuple[str, str, dict[str, Any]]] = []
+    new_entries: list[tuple[str, str, dict[str, Any]]] = []
     with transaction.atomic():
-        for slug, each in teams.items():
-            fields: dict[str, Any] = {"name": each["name"], "contact": each.get("contact", ""), "is_platform": False}
+        for slug, team_data in teams.items():
+            fields: dict[str, Any] = {
+                "name": team_data["name"],
+                "contact": team_data.get("contact", ""),
+                "is_platform": False,
+            }
             team, is_new = Team.objects.get_or_create(slug=slug, defaults=fields)
-            search_entries.keep(search_entries.of_team(team))
-            added += [("team", slug, fields)] if is_new else []
+            search_entries.save_catalog_row(search_entries.build_team_row(team))
+            new_entries += [("team", slug, fields)] if is_new else []
         owners = dict(Team.objects.values_list("slug", "pk"))
-        for slug, each in systems.items():
+        for slug, system_data in systems.items():
             fields = {
-                "name": each["name"],
-                "description": each.get("description", ""),
-                "team_id": owners.get(each.get("team", "")),
+                "name": system_data["name"],
+                "description": system_data.get("description", ""),
+                "team_id": owners.get(system_data.get("team", "")),
             }
             system, is_new = System.objects.get_or_create(slug=slug, defaults=fields)
             IndexedParty.objects.filter(system_slug=slug).update(system=system)
-            search_entries.keep(search_entries.of_system(system))
-            added += [("system", slug, fields)] if is_new else []
+            search_entries.save_catalog_row(search_entries.build_system_row(system))
+            new_entries += [("system", slug, fields)] if is_new else []
         yield
-        for noun, slug, fields in added:
-            _tell(noun, slug, {}, fields, by=by)
+        for noun, slug, fields in new_entries:
+            _record_change(noun, slug, {}, fields, by=by)
 
 
 def _require_new_system(slug: str, *, by: Person) -> None:
@@ -150,17 +154,17 @@ def _require_new_system(slug: str, *, by: Person) -> None:
         )
 
 
-def _sources(environment: Environment) -> list[str]:
+def _lock_promotion_chain(environment: Environment) -> list[str]:
     """Return the environment and its chain of `promoted_from`. All environments are locked, so that no concurrent
     change creates a cycle.
     """
-    held = {each.pk: each for each in Environment.objects.select_for_update(no_key=True).order_by("pk")}
-    found: list[str] = []
-    at: Environment | None = held[environment.pk]
-    while at is not None and at.slug not in found:
-        found.append(at.slug)
-        at = held.get(at.promoted_from_id or 0)
-    return found
+    environments = {row.pk: row for row in Environment.objects.select_for_update(no_key=True).order_by("pk")}
+    slugs: list[str] = []
+    current: Environment | None = environments[environment.pk]
+    while current is not None and current.slug not in slugs:
+        slugs.append(current.slug)
+        current = environments.get(current.promoted_from_id or 0)
+    return slugs
 
 
 def _save(model: type[Row], slug: str, fields: dict[str, Any]) -> tuple[Row, dict[str, Any], dict[str, Any]]:
@@ -174,25 +178,31 @@ def _save(model: type[Row], slug: str, fields: dict[str, Any]) -> tuple[Row, dic
 def _replace_people(
     team: Team, leads: Iterable[Person] | None, members: Iterable[Person] | None
 ) -> tuple[list[str], list[str]]:
-    kept = {each.person: each.is_lead for each in team.memberships.select_related("person")}
-    wanted = dict.fromkeys((person for person, lead in kept.items() if not lead) if members is None else members, False)
-    wanted |= dict.fromkeys((person for person, lead in kept.items() if lead) if leads is None else leads, True)
-    locks.people(person.pk for person in {*kept, *wanted})
+    old_people = {membership.person: membership.is_lead for membership in team.memberships.select_related("person")}
+    new_people = dict.fromkeys(
+        (person for person, lead in old_people.items() if not lead) if members is None else members, False
+    )
+    new_people |= dict.fromkeys(
+        (person for person, lead in old_people.items() if lead) if leads is None else leads, True
+    )
+    locks.lock_people(person.pk for person in {*old_people, *new_people})
     team.memberships.all().delete()
     Membership.objects.bulk_create(
-        Membership(team=team, person=person, is_lead=is_lead) for person, is_lead in wanted.items()
+        Membership(team=team, person=person, is_lead=is_lead) for person, is_lead in new_people.items()
     )
-    notices.now_asked(
-        person for person, is_lead in wanted.items() if (is_lead or team.is_platform) and kept.get(person) != is_lead
+    notices.notify_new_signers(
+        person
+        for person, is_lead in new_people.items()
+        if (is_lead or team.is_platform) and old_people.get(person) != is_lead
     )
-    return _named(kept), _named(wanted)
+    return _format_people(old_people), _format_people(new_people)
 
 
-def _named(people: dict[Person, bool]) -> list[str]:
+def _format_people(people: dict[Person, bool]) -> list[str]:
     return sorted(f"{person.username} (lead)" if is_lead else person.username for person, is_lead in people.items())
 
 
-def _tell(noun: str, slug: str, before: dict[str, Any], after: dict[str, Any], *, by: Person) -> None:
+def _record_change(noun: str, slug: str, before: dict[str, Any], after: dict[str, Any], *, by: Person) -> None:
     if before == after:
         # Nothing has changed.
         return
@@ -200,10 +210,10 @@ def _tell(noun: str, slug: str, before: dict[str, Any], after: dict[str, Any], *
     events.record(kind, by=by, subject=f"{noun}/{slug}", data={"before": before, "after": after})
 
 
-def names_in(record: DesignRecord) -> Catalog:
+def load_catalog(record: DesignRecord) -> Catalog:
     """Return the systems and teams of a record that exist in the catalog, and all environments."""
-    systems = {each.system for each in record.parties if each.system}
-    teams = {each.team for each in record.parties if each.team}
+    systems = {party.system for party in record.parties if party.system}
+    teams = {party.team for party in record.parties if party.team}
     owners = dict(System.objects.filter(slug__in=systems).values_list("slug", "team__slug"))
     return Catalog(
         systems=frozenset(owners),

@@ -36,10 +36,10 @@ from registry.models import (
     ScheduledRelease,
     TrafficMinute,
 )
-from registry.models.instances import COUNTED, SILENT_AFTER
+from registry.models.instances import COUNTERS, SILENT_AFTER
 
 MINUTES = 60
-Place = tuple[int, int]
+IntegrationEnvironmentKey = tuple[int, int]
 """The primary keys of an integration and an environment."""
 
 
@@ -56,16 +56,16 @@ class Uptake:
     @property
     def worst(self) -> State:
         """The state that needs attention first, or unknown if there are no reports."""
-        return next((each for each in uptake.ORDER if self.counts.get(each)), "unknown")
+        return next((state for state in uptake.ORDER if self.counts.get(state)), "unknown")
 
     @property
     def in_order(self) -> list[tuple[State, int]]:
         """The states with at least one instance, the worst first."""
-        return [(each, self.counts[each]) for each in uptake.ORDER if self.counts.get(each)]
+        return [(state, self.counts[state]) for state in uptake.ORDER if self.counts.get(state)]
 
 
 @dataclass(frozen=True, slots=True)
-class Standing:
+class EnvironmentStatus:
     """The state of an integration in one environment: its release, the instances, and what is scheduled."""
 
     environment: Environment
@@ -87,7 +87,7 @@ class Standing:
 
 
 @dataclass(frozen=True, slots=True)
-class Line:
+class InstanceStatus:
     """One instance and its state."""
 
     report: InstanceReport
@@ -115,15 +115,15 @@ class Traffic:
 
     def total(self, key: str) -> int:
         """Return the sum of one counter."""
-        return sum(each[key] for each in self.minutes)
+        return sum(minute[key] for minute in self.minutes)
 
     @property
     def sums(self) -> list[tuple[int, str]]:
         """The sums of all counters, each with its name."""
-        return [(self.total(key), key.capitalize()) for key in COUNTED]
+        return [(self.total(key), key.capitalize()) for key in COUNTERS]
 
 
-def served(release: Release | None) -> Served | None:
+def to_served(release: Release | None) -> Served | None:
     """Return a release in the form that instances are compared with."""
     if release is None:
         return None
@@ -131,82 +131,96 @@ def served(release: Release | None) -> Served | None:
     return Served(release.number, (release.content_hash, release.sha256, *rolled_out))
 
 
-def of(releases: Iterable[Release], *, now: datetime | None = None) -> dict[Place, Uptake]:
+def count_uptake(
+    releases: Iterable[Release], *, now: datetime | None = None
+) -> dict[IntegrationEnvironmentKey, Uptake]:
     """Count the instances by state for these releases, which must be in force. Rollouts add a second query."""
     releases = list(releases)
     rollouts = Prefetch("rollout", Rollout.objects.select_related("revision").defer("revision__document"))
-    prefetch_related_objects([each for each in releases if each.kind == Release.Kind.ROLLOUT], rollouts)
-    known = {(each.integration_id, each.environment_id): served(each) for each in releases}
+    prefetch_related_objects([release for release in releases if release.kind == Release.Kind.ROLLOUT], rollouts)
+    served_by_key = {(release.integration_id, release.environment_id): to_served(release) for release in releases}
     silent_before = (now or timezone.now()) - SILENT_AFTER
-    found = InstanceReport.objects.filter(
-        integration__in={integration for integration, _ in known}, environment__in={place for _, place in known}
+    reports = InstanceReport.objects.filter(
+        integration__in={integration for integration, _ in served_by_key},
+        environment__in={environment_id for _, environment_id in served_by_key},
     )
-    said = ("integration_id", "environment_id", "release_number", "content_hash", "refused_number", "is_silent")
-    counted: dict[Place, Counter[State]] = {}
-    for *place, number, content_hash, refused, silent, count in (
-        found.annotate(is_silent=_is_before(silent_before)).values_list(*said).annotate(count=Count("id")).order_by()
+    columns = ("integration_id", "environment_id", "release_number", "content_hash", "refused_number", "is_silent")
+    counts_by_key: dict[IntegrationEnvironmentKey, Counter[State]] = {}
+    for *ids, number, content_hash, refused_number, is_silent, count in (
+        reports.annotate(is_silent=_is_before(silent_before))
+        .values_list(*columns)
+        .annotate(count=Count("id"))
+        .order_by()
     ):
-        key = (place[0], place[1])
-        state = uptake.state(known.get(key), Said(number, content_hash, refused, silent))
-        counted.setdefault(key, Counter())[state] += count
-    return {key: Uptake(counts) for key, counts in counted.items()}
+        key = (ids[0], ids[1])
+        state = uptake.state(served_by_key.get(key), Said(number, content_hash, refused_number, is_silent))
+        counts_by_key.setdefault(key, Counter())[state] += count
+    return {key: Uptake(counts) for key, counts in counts_by_key.items()}
 
 
-def everywhere(integration: Integration) -> list[Standing]:
+def list_environment_statuses(integration: Integration) -> list[EnvironmentStatus]:
     """Return the state of an integration in each environment."""
-    issued = Release.objects.filter(integration=integration).defer("body", "revision__document").in_force()
-    of_release = ("revision", "released_by", "override", "environment", "integration")
-    newest = {each.environment_id: each for each in issued.select_related(*of_release)}
+    in_force = Release.objects.filter(integration=integration).defer("body", "revision__document").in_force()
+    related = ("revision", "released_by", "override", "environment", "integration")
+    newest = {release.environment_id: release for release in in_force.select_related(*related)}
     running = Override.objects.running().filter(integration=integration)
-    overrides = {each.environment_id: each for each in running.select_related("environment", "begun_by")}
+    overrides = {override.environment_id: override for override in running.select_related("environment", "begun_by")}
     waiting = ScheduledRelease.objects.waiting().filter(integration=integration).defer("revision__document")
-    scheduled = {each.environment_id: each for each in waiting.select_related("revision", "scheduled_by")}
-    uptakes = of(newest.values())
+    scheduled = {schedule.environment_id: schedule for schedule in waiting.select_related("revision", "scheduled_by")}
+    uptakes = count_uptake(newest.values())
     return [
-        Standing(
-            each,
-            newest.get(each.pk),
-            uptakes.get((integration.pk, each.pk), Uptake()),
-            overrides.get(each.pk),
-            scheduled.get(each.pk),
-            newest.get(each.promoted_from_id or 0),
+        EnvironmentStatus(
+            environment,
+            newest.get(environment.pk),
+            uptakes.get((integration.pk, environment.pk), Uptake()),
+            overrides.get(environment.pk),
+            scheduled.get(environment.pk),
+            newest.get(environment.promoted_from_id or 0),
         )
-        for each in Environment.objects.select_related("promoted_from")
+        for environment in Environment.objects.select_related("promoted_from")
     ]
 
 
-def lines(
+def list_instance_statuses(
     integration: Integration, environment: Environment, release: Release | None, *, limit: int = 50
-) -> list[Line]:
+) -> list[InstanceStatus]:
     """Return the instances of an integration in one environment, those that need attention first."""
     now = timezone.now()
-    held = served(release)
-    found = InstanceReport.objects.filter(integration=integration, environment=environment)
-    fine = Q(reported_at__gte=now - SILENT_AFTER, release_number=held.number if held else None)
+    served_release = to_served(release)
+    reports = InstanceReport.objects.filter(integration=integration, environment=environment)
+    is_current = Q(
+        reported_at__gte=now - SILENT_AFTER, release_number=served_release.number if served_release else None
+    )
     has_other_version = ~Q(content_hash__in=["", release.content_hash] if release else [""])
-    in_order = Case(When(fine & has_other_version, then=Value(1)), When(fine, then=Value(2)), default=Value(0))
-    rows = list(found.select_related("instance__system").order_by(in_order, "instance__name", "id")[:limit])
-    numbers = _numbers(integration, environment, rows)
-    return [_line(each, held, numbers, now) for each in rows]
+    urgency = Case(
+        When(is_current & has_other_version, then=Value(1)), When(is_current, then=Value(2)), default=Value(0)
+    )
+    rows = list(reports.select_related("instance__system").order_by(urgency, "instance__name", "id")[:limit])
+    numbers = _list_newer_releases(integration, environment, rows)
+    return [_build_instance_status(report, served_release, numbers, now) for report in rows]
 
 
-def _line(report: InstanceReport, held: Served | None, numbers: list[tuple[int, datetime]], now: datetime) -> Line:
-    silent = report.reported_at < now - SILENT_AFTER
-    state = uptake.state(held, Said(report.release_number, report.content_hash, report.refused_number, silent))
+def _build_instance_status(
+    report: InstanceReport, served_release: Served | None, numbers: list[tuple[int, datetime]], now: datetime
+) -> InstanceStatus:
+    is_silent = report.reported_at < now - SILENT_AFTER
+    state = uptake.state(
+        served_release, Said(report.release_number, report.content_hash, report.refused_number, is_silent)
+    )
     since = None
     if report.release_number is not None and state in ("behind", "refused"):
         since = next((at for number, at in numbers if number > report.release_number), None)
-    return Line(report, state, since, state == "behind" and since is not None and uptake.is_late(since, now))
+    return InstanceStatus(report, state, since, state == "behind" and since is not None and uptake.is_late(since, now))
 
 
-def _numbers(
+def _list_newer_releases(
     integration: Integration, environment: Environment, rows: list[InstanceReport]
 ) -> list[tuple[int, datetime]]:
     """Return the releases that are newer than the oldest one in use by these instances."""
-    obeyed = [each.release_number for each in rows if each.release_number is not None]
-    if not obeyed:
+    used_numbers = [report.release_number for report in rows if report.release_number is not None]
+    if not used_numbers:
         return []
-    later = Release.objects.filter(integration=integration, environment=environment, number__gt=min(obeyed))
+    later = Release.objects.filter(integration=integration, environment=environment, number__gt=min(used_numbers))
     return list(later.order_by("number").values_list("number", "released_at")[:200])
 
 
@@ -218,47 +232,47 @@ _BREAKERS = """
 """
 
 
-def breakers(integration: Integration, environment: Environment) -> dict[str, list[Breaker]]:
+def load_breakers(integration: Integration, environment: Environment) -> dict[str, list[Breaker]]:
     """Return the circuit breakers of each contract in the instances that reported recently."""
-    found: dict[str, list[Breaker]] = {}
+    by_contract: dict[str, list[Breaker]] = {}
     with connection.cursor() as cursor:
         cursor.execute(_BREAKERS, [integration.pk, environment.pk, timezone.now() - SILENT_AFTER])
         for contract, state, count, since in cursor.fetchall():
-            found.setdefault(contract, []).append(Breaker(state, count, since))
-    return found
+            by_contract.setdefault(contract, []).append(Breaker(state, count, since))
+    return by_contract
 
 
-def traffic(integration: Integration, environment: Environment) -> list[Traffic]:
+def load_traffic(integration: Integration, environment: Environment) -> list[Traffic]:
     """Return the last hour of each contract, including the current minute."""
     last = timezone.now().replace(second=0, microsecond=0)
     begin = last - timedelta(minutes=MINUTES - 1)
     rows = TrafficMinute.objects.filter(integration=integration, environment=environment, minute__gte=begin)
     by_contract: dict[str, dict[datetime, dict[str, int]]] = {}
-    for contract, minute, *counts in rows.order_by("contract").values_list("contract", "minute", *COUNTED):
-        by_contract.setdefault(contract, {})[minute] = dict(zip(COUNTED, counts, strict=True))
-    nothing = dict.fromkeys(COUNTED, 0)
+    for contract, minute, *counts in rows.order_by("contract").values_list("contract", "minute", *COUNTERS):
+        by_contract.setdefault(contract, {})[minute] = dict(zip(COUNTERS, counts, strict=True))
+    zeros = dict.fromkeys(COUNTERS, 0)
     return [
-        Traffic(contract, tuple(there.get(begin + timedelta(minutes=step), nothing) for step in range(MINUTES)))
-        for contract, there in by_contract.items()
+        Traffic(contract, tuple(by_minute.get(begin + timedelta(minutes=step), zeros) for step in range(MINUTES)))
+        for contract, by_minute in by_contract.items()
     ]
 
 
-def wanting_a_look() -> Q:
+def filter_needing_attention() -> Q:
     """Select integrations with an override, or with an instance that refused its settings, is outdated or doesn't
     report.
     """
     reports: Any = InstanceReport.objects.order_by()
     newest = Release.objects.filter(integration=OuterRef("integration"), environment=OuterRef("environment"))
     behind = reports.annotate(newest=Subquery(newest.order_by("-number").values("number")[:1]))
-    found = (
+    querysets = (
         Override.objects.running().order_by(),
         reports.filter(reported_at__lt=timezone.now() - SILENT_AFTER),
         behind.exclude(release_number=F("newest")),
     )
     # Starts from the few reports and overrides, instead of looking for them for each integration.
-    first, *others = (each.values("integration") for each in found)
+    first, *others = (queryset.values("integration") for queryset in querysets)
     return Q(pk__in=first.union(*others, all=True))
 
 
-def _is_before(moment: datetime) -> Any:
-    return Case(When(reported_at__lt=moment, then=Value(True)), default=Value(False), output_field=BooleanField())
+def _is_before(cutoff: datetime) -> Any:
+    return Case(When(reported_at__lt=cutoff, then=Value(True)), default=Value(False), output_field=BooleanField())

@@ -20,10 +20,10 @@ from registry.models import (
     System,
     TrafficMinute,
 )
-from registry.models.instances import ATTEMPT_COUNTERS, COUNTED, REPORT_EVERY_SECONDS, TRAFFIC_KEPT
+from registry.models.instances import ATTEMPT_COUNTERS, COUNTERS, REPORT_EVERY_SECONDS, TRAFFIC_RETENTION
 from registry.services.live import totals
 from registry.services.live.totals import TOTALS, Growth
-from registry.services.text import Reading
+from registry.services.text import Validator
 
 BreakerState = Literal["closed", "open", "half_open", "forced_open", "forced_closed"]
 MAX_INSTANCES = 5_000
@@ -34,12 +34,12 @@ MAX_INTEGRATIONS = 200
 MAX_CONTRACTS = 50
 """The maximum number of contracts per integration."""
 MAX_COUNTED = 2**53
-FRESH = timedelta(seconds=3 * REPORT_EVERY_SECONDS)
+NEW_INSTANCE_WINDOW = timedelta(seconds=3 * REPORT_EVERY_SECONDS)
 """If a new instance started within this time, all calls since its start are counted."""
 
 
 @dataclass(frozen=True, slots=True)
-class Refused:
+class Refusal:
     """A release that an instance refused to apply."""
 
     release: int
@@ -73,13 +73,13 @@ class Counters:
 
 
 @dataclass(frozen=True, slots=True)
-class Reported:
+class IntegrationReport:
     """What an instance reports about one integration."""
 
     release: int | None = None
     content_hash: str = ""
     applied_at: datetime | None = None
-    refused: Refused | None = None
+    refused: Refusal | None = None
     breakers: Mapping[str, Breaker] = field(default_factory=dict)
     counters: Mapping[str, Counters] = field(default_factory=dict)
 
@@ -92,7 +92,7 @@ def report(
     instance: str,
     sdk: str,
     started_at: datetime,
-    integrations: Mapping[str, Reported],
+    integrations: Mapping[str, IntegrationReport],
     follows_rollouts: bool = False,
     now: datetime | None = None,
 ) -> Instance:
@@ -102,34 +102,44 @@ def report(
     seconds would bury all other events.
     """
     now = now or timezone.now()
-    reading = Reading()
-    instance = reading.line("instance", instance)
-    sdk = reading.line("sdk", sdk)
-    refusals = {slug: _read(reading, slug, each) for slug, each in integrations.items()}
-    _require_bounds(reading, integrations)
-    known, rollouts = _known(integrations, system, environment)
+    validator = Validator()
+    instance = validator.line("instance", instance)
+    sdk = validator.line("sdk", sdk)
+    refusals = {
+        slug: _validate_refusal(validator, slug, integration_report)
+        for slug, integration_report in integrations.items()
+    }
+    _require_bounds(validator, integrations)
+    integration_ids, rollouts = _load_served_integrations(integrations, system, environment)
     for slug in integrations:
-        if slug not in known:
-            _refuse_foreign(reading, slug)
-    reading.done()
-    held, started_before = _held(system, environment, instance, sdk, started_at, now, follows_rollouts=follows_rollouts)
-    before = {each.integration_id: each for each in held.reports.filter(integration__in=known.values())}
+        if slug not in integration_ids:
+            _refuse_foreign(validator, slug)
+    validator.done()
+    locked_instance, started_before = _lock_instance(
+        system, environment, instance, sdk, started_at, now, follows_rollouts=follows_rollouts
+    )
+    old_reports = {
+        old_report.integration_id: old_report
+        for old_report in locked_instance.reports.filter(integration__in=integration_ids.values())
+    }
     is_same_process = started_before == started_at
     integrations = {
-        slug: _complete_report(reported, before.get(known[slug]) if is_same_process else None)
+        slug: _complete_report(reported, old_reports.get(integration_ids[slug]) if is_same_process else None)
         for slug, reported in integrations.items()
     }
-    _keep(held, known, integrations, refusals, now)
-    grown: dict[tuple[int, str], Growth] = {}
-    for slug, each in sorted(integrations.items()):
-        earlier = before.get(known[slug])
+    _save_reports(locked_instance, integration_ids, integrations, refusals, now)
+    growths: dict[tuple[int, str], Growth] = {}
+    for slug, integration_report in sorted(integrations.items()):
+        earlier = old_reports.get(integration_ids[slug])
         base = earlier.counters if earlier and is_same_process else None
-        by_contract = dict(_grown(base, each.counters, is_fresh=started_at > now - FRESH))
-        grown |= {(known[slug], contract): growth for contract, growth in by_contract.items()}
-        if slug in rollouts and earlier and earlier.release_number == each.release:
-            _count_in_rollout(rollouts[slug], each, list(by_contract.values()))
-    totals.add(environment, grown, now)
-    return held
+        by_contract = dict(
+            _compute_growth(base, integration_report.counters, is_fresh=started_at > now - NEW_INSTANCE_WINDOW)
+        )
+        growths |= {(integration_ids[slug], contract): growth for contract, growth in by_contract.items()}
+        if slug in rollouts and earlier and earlier.release_number == integration_report.release:
+            _count_in_rollout(rollouts[slug], integration_report, list(by_contract.values()))
+    totals.add(environment, growths, now)
+    return locked_instance
 
 
 def prune(*, at: datetime | None = None, limit: int = 5_000) -> int:
@@ -137,69 +147,71 @@ def prune(*, at: datetime | None = None, limit: int = 5_000) -> int:
     instances.
     """
     now = at or timezone.now()
-    TrafficMinute.objects.filter(minute__lt=now - TRAFFIC_KEPT).delete()
-    gone = list(Instance.objects.gone(now).order_by("seen_at").values_list("pk", flat=True)[:limit])
-    Instance.objects.filter(pk__in=gone).delete()
-    return len(gone)
+    TrafficMinute.objects.filter(minute__lt=now - TRAFFIC_RETENTION).delete()
+    expired_ids = list(Instance.objects.past_retention(now).order_by("seen_at").values_list("pk", flat=True)[:limit])
+    Instance.objects.filter(pk__in=expired_ids).delete()
+    return len(expired_ids)
 
 
-def _read(reading: Reading, slug: str, reported: Reported) -> str:
+def _validate_refusal(validator: Validator, slug: str, reported: IntegrationReport) -> str:
     """Validate a report. Return the reason of a refusal as a single line."""
     if reported.refused is None:
         return ""
-    words = " ".join(reported.refused.reason.split())[:500]
-    return reading.line(f"integrations.{slug}.refused.reason", words, max_length=500)
+    reason = " ".join(reported.refused.reason.split())[:500]
+    return validator.line(f"integrations.{slug}.refused.reason", reason, max_length=500)
 
 
-def _require_bounds(reading: Reading, integrations: Mapping[str, Reported]) -> None:
+def _require_bounds(validator: Validator, integrations: Mapping[str, IntegrationReport]) -> None:
     if len(integrations) > MAX_INTEGRATIONS:
-        reading.refuse("integrations", f"are more than {MAX_INTEGRATIONS}", "Report the others in separate requests.")
-    for slug, each in integrations.items():
-        names = {*each.breakers, *each.counters}
+        validator.add_error(
+            "integrations", f"are more than {MAX_INTEGRATIONS}", "Report the others in separate requests."
+        )
+    for slug, integration_report in integrations.items():
+        names = {*integration_report.breakers, *integration_report.counters}
         if len(names) > MAX_CONTRACTS:
-            reading.refuse(
+            validator.add_error(
                 f"integrations.{slug}",
                 f"has more than {MAX_CONTRACTS} contracts",
                 "Report only contracts of this integration.",
             )
         for name in names:
-            reading.line(f"integrations.{slug}.contracts", name, max_length=100)
+            validator.line(f"integrations.{slug}.contracts", name, max_length=100)
 
 
-def _refuse_foreign(reading: Reading, slug: str) -> None:
+def _refuse_foreign(validator: Validator, slug: str) -> None:
     path = f"integrations.{slug[:100]}"
-    reading.refuse(
+    validator.add_error(
         path, "is not served to this system here", "Report only integrations whose settings this system reads."
     )
 
 
-def _known(
-    integrations: Mapping[str, Reported], system: System, environment: Environment
+def _load_served_integrations(
+    integrations: Mapping[str, IntegrationReport], system: System, environment: Environment
 ) -> tuple[dict[str, int], dict[str, int]]:
     """Return the integrations that were ever served to the system in this environment, and their running rollouts. A
     system that was removed from a record may still use its old settings.
     """
-    plain = [slug for slug in integrations if "\x00" not in slug][: MAX_INTEGRATIONS + 1]
+    slugs = [slug for slug in integrations if "\x00" not in slug][: MAX_INTEGRATIONS + 1]
     party = IndexedParty.objects.filter(revision=OuterRef("revision"), system_slug=system.slug)
     served = Release.objects.filter(Exists(party), integration=OuterRef("pk"), environment=environment)
     running = Rollout.objects.running().filter(integration=OuterRef("pk"), environment=environment).values("pk")
-    rows = Integration.objects.filter(Exists(served), slug__in=plain).values_list("slug", "pk", Subquery(running))
+    rows = Integration.objects.filter(Exists(served), slug__in=slugs).values_list("slug", "pk", Subquery(running))
     return {slug: key for slug, key, _ in rows}, {slug: rollout for slug, _, rollout in rows if rollout}
 
 
-def _count_in_rollout(key: int, reported: Reported, growths: list[Growth]) -> None:
+def _count_in_rollout(key: int, reported: IntegrationReport, growths: list[Growth]) -> None:
     """Add the calls between two reports of the same release to the version that the instance uses."""
     rollout = Rollout.objects.running().filter(pk=key)
     served = rollout.values_list("release__number", "revision__content_hash").first()
     if served is None or served[0] != reported.release:
         return
     group = "new" if reported.content_hash == served[1] else "old"
-    sums = {name: sum(each.counts[index] for each in growths) for index, name in enumerate(COUNTED)}
-    added = {f"{group}_calls": sums["calls"], f"{group}_errors": sums["failures"]}
-    rollout.update(**{column: F(column) + count + sums["rejected"] for column, count in added.items()})
+    sums = {name: sum(growth.counts[index] for growth in growths) for index, name in enumerate(COUNTERS)}
+    increments = {f"{group}_calls": sums["calls"], f"{group}_errors": sums["failures"]}
+    rollout.update(**{column: F(column) + count + sums["rejected"] for column, count in increments.items()})
 
 
-def _held(
+def _lock_instance(
     system: System,
     environment: Environment,
     name: str,
@@ -210,30 +222,32 @@ def _held(
     follows_rollouts: bool,
 ) -> tuple[Instance, datetime | None]:
     """Return the locked instance, and the start time of its previous report."""
-    place = {"system": system, "environment": environment, "name": name}
-    found = Instance.objects.select_for_update(no_key=True).filter(**place).first()
-    if found is None:
+    lookup = {"system": system, "environment": environment, "name": name}
+    instance = Instance.objects.select_for_update(no_key=True).filter(**lookup).first()
+    if instance is None:
         _require_room(system, environment)
-        fresh = Instance(**place, sdk=sdk, started_at=started_at, seen_at=now, follows_rollouts=follows_rollouts)
-        Instance.objects.bulk_create([fresh], ignore_conflicts=True)
-        return Instance.objects.select_for_update(no_key=True).get(**place), None
-    started_before = found.started_at
-    found.sdk, found.started_at, found.seen_at = sdk, started_at, now
-    found.follows_rollouts = follows_rollouts
-    found.save(update_fields=("sdk", "started_at", "seen_at", "follows_rollouts"))
-    return found, started_before
+        new_instance = Instance(
+            **lookup, sdk=sdk, started_at=started_at, seen_at=now, follows_rollouts=follows_rollouts
+        )
+        Instance.objects.bulk_create([new_instance], ignore_conflicts=True)
+        return Instance.objects.select_for_update(no_key=True).get(**lookup), None
+    started_before = instance.started_at
+    instance.sdk, instance.started_at, instance.seen_at = sdk, started_at, now
+    instance.follows_rollouts = follows_rollouts
+    instance.save(update_fields=("sdk", "started_at", "seen_at", "follows_rollouts"))
+    return instance, started_before
 
 
 def _require_room(system: System, environment: Environment) -> None:
-    there = Instance.objects.filter(system=system, environment=environment)
-    if there[:MAX_INSTANCES].count() == MAX_INSTANCES:
-        reading = Reading()
+    instances = Instance.objects.filter(system=system, environment=environment)
+    if instances[:MAX_INSTANCES].count() == MAX_INSTANCES:
+        validator = Validator()
         fix = "Use one instance name for as long as a process runs."
-        reading.refuse("instance", f"exceeds the limit of {MAX_INSTANCES:,} instances", fix)
-        reading.done()
+        validator.add_error("instance", f"exceeds the limit of {MAX_INSTANCES:,} instances", fix)
+        validator.done()
 
 
-def _complete_report(reported: Reported, previous: InstanceReport | None) -> Reported:
+def _complete_report(reported: IntegrationReport, previous: InstanceReport | None) -> IntegrationReport:
     previous_counters = previous.counters if previous else {}
     counters = {
         contract: _complete_counters(contract_counters, previous_counters.get(contract, {}))
@@ -256,57 +270,66 @@ def _complete_counters(counters: Counters, previous: Mapping[str, Any]) -> Count
     )
 
 
-def _keep(
-    held: Instance, known: dict[str, int], integrations: Mapping[str, Reported], refusals: dict[str, str], now: datetime
+def _save_reports(
+    instance: Instance,
+    integration_ids: dict[str, int],
+    integrations: Mapping[str, IntegrationReport],
+    refusals: dict[str, str],
+    now: datetime,
 ) -> None:
     rows = [
         InstanceReport(
-            instance=held,
-            integration_id=known[slug],
-            environment_id=held.environment_id,
+            instance=instance,
+            integration_id=integration_ids[slug],
+            environment_id=instance.environment_id,
             reported_at=now,
-            release_number=each.release,
-            content_hash=each.content_hash,
-            applied_at=each.applied_at,
-            refused_number=each.refused.release if each.refused else None,
+            release_number=reported.release,
+            content_hash=reported.content_hash,
+            applied_at=reported.applied_at,
+            refused_number=reported.refused.release if reported.refused else None,
             refused_reason=refusals[slug],
-            breakers={name: {"state": b.state, "since": _utc(b.since)} for name, b in each.breakers.items()},
-            counters={name: _kept(counters) for name, counters in each.counters.items()},
+            breakers={
+                name: {"state": breaker.state, "since": _format_utc(breaker.since)}
+                for name, breaker in reported.breakers.items()
+            },
+            counters={name: _dump_counters(counters) for name, counters in reported.counters.items()},
         )
-        for slug, each in sorted(integrations.items())
+        for slug, reported in sorted(integrations.items())
     ]
-    told = [field.name for field in InstanceReport._meta.fields if field.name not in ("id", "instance", "integration")]
+    update_fields = [
+        field.name for field in InstanceReport._meta.fields if field.name not in ("id", "instance", "integration")
+    ]
     InstanceReport.objects.bulk_create(
-        rows, update_conflicts=True, unique_fields=("instance", "integration"), update_fields=told
+        rows, update_conflicts=True, unique_fields=("instance", "integration"), update_fields=update_fields
     )
 
 
-def _utc(moment: datetime) -> str:
-    return moment.astimezone(UTC).isoformat(timespec="milliseconds")
+def _format_utc(at: datetime) -> str:
+    return at.astimezone(UTC).isoformat(timespec="milliseconds")
 
 
-def _kept(counters: Counters) -> dict[str, Any]:
-    kept: dict[str, Any] = {key: getattr(counters, key) for key in TOTALS}
-    return kept | ({"latency": counters.latency} if counters.latency else {})
+def _dump_counters(counters: Counters) -> dict[str, Any]:
+    fields: dict[str, Any] = {key: getattr(counters, key) for key in TOTALS}
+    return fields | ({"latency": counters.latency} if counters.latency else {})
 
 
-def _grown(
-    before: Mapping[str, Any] | None, now: Mapping[str, Counters], *, is_fresh: bool
+def _compute_growth(
+    before: Mapping[str, Any] | None, current: Mapping[str, Counters], *, is_fresh: bool
 ) -> Iterator[tuple[str, Growth]]:
     """Yield the increase of each total. After a restart, or if the earlier total is unknown, counting starts with this
     report.
     """
-    for contract, counters in now.items():
+    for contract, counters in current.items():
         counts = [getattr(counters, key) for key in TOTALS]
         latency = list(counters.latency)
         if before is not None and contract in before:
-            was = [_read_total(before[contract], key) for key in TOTALS]
-            took = before[contract].get("latency") or ([0] * len(latency) if is_fresh else latency)
+            old_counts = [_read_total(before[contract], key) for key in TOTALS]
+            old_latency = before[contract].get("latency") or ([0] * len(latency) if is_fresh else latency)
         elif is_fresh or before is not None:
-            was, took = [0] * len(TOTALS), [0] * len(latency)
+            old_counts, old_latency = [0] * len(TOTALS), [0] * len(latency)
         else:
             continue
-        growth = Growth(_more(counts, was), _more(latency, took) if latency else [])
+        growth = Growth(_subtract_totals(counts, old_counts), _subtract_totals(latency, old_latency) if latency else [])
         if any(growth.counts) or any(growth.latency):
             yield contract, growth
 
@@ -317,5 +340,5 @@ def _read_total(stored: Mapping[str, Any], key: str) -> int:
     return int(stored.get(key, stored.get(fallback, 0)))
 
 
-def _more(now: list[int], before: list[int]) -> list[int]:
-    return [max(0, total - earlier) for total, earlier in zip(now, before, strict=True)]
+def _subtract_totals(current: list[int], before: list[int]) -> list[int]:
+    return [max(0, total - earlier) for total, earlier in zip(current, before, strict=True)]

@@ -18,9 +18,9 @@ from registry.record.findings import InvalidRecord
 from registry.services import locks
 from registry.services.audit import events
 from registry.services.live import releases
-from registry.services.text import MAX_REMARK_LENGTH, Reading, remark
+from registry.services.text import MAX_REMARK_LENGTH, Validator, clean_remark
 
-MINUTES = 60
+DEFAULT_MINUTES = 60
 """The default duration."""
 MAX_MINUTES = MAX_OVERRIDE // timedelta(minutes=1)
 
@@ -32,7 +32,7 @@ def begin(
     *,
     patch: Mapping[str, Any],
     reason: str,
-    minutes: int = MINUTES,
+    minutes: int = DEFAULT_MINUTES,
     by: Person,
     seen: int | None = None,
 ) -> Override:
@@ -41,20 +41,20 @@ def begin(
     `seen` is the number of the release the user saw.
     """
     permissions.require_overrider(by)
-    reading = Reading()
-    reason = reading.line("reason", reason, max_length=MAX_REMARK_LENGTH)
+    validator = Validator()
+    reason = validator.line("reason", reason, max_length=MAX_REMARK_LENGTH)
     if isinstance(minutes, bool) or not 1 <= minutes <= MAX_MINUTES:
-        reading.refuse("minutes", "is not a valid duration", f"Write 1 to {MAX_MINUTES} minutes.")
-    reading.done()
-    held = locks.integration(integration.pk)
-    releases.require_not_retired(held)
-    before = _to_override(held, environment, seen)
-    laid = _laid_over(before, environment, patch)
+        validator.add_error("minutes", "is not a valid duration", f"Write 1 to {MAX_MINUTES} minutes.")
+    validator.done()
+    locked_integration = locks.lock_integration(integration.pk)
+    releases.require_not_retired(locked_integration)
+    before = _get_release_to_override(locked_integration, environment, seen)
+    overlay = _apply_patch(before, environment, patch)
     now = timezone.now()
     override = Override.objects.create(
-        integration=held,
+        integration=locked_integration,
         environment=environment,
-        patch=laid.patch,
+        patch=overlay.patch,
         reason=reason,
         begun_by=by,
         begun_at=now,
@@ -63,8 +63,8 @@ def begin(
     [release] = releases.issue(
         before.revision, [environment], kind=Release.Kind.OVERRIDDEN, by=by, at=now, reason=reason
     )
-    told = {"override": override.pk, "patch": override.patch, "expires_at": override.expires_at.isoformat()}
-    releases.tell("override.begun", release, before, by=by, **told)
+    event_data = {"override": override.pk, "patch": override.patch, "expires_at": override.expires_at.isoformat()}
+    releases.record_event("override.begun", release, before, by=by, **event_data)
     return override
 
 
@@ -72,7 +72,7 @@ def begin(
 def end(override: Override, *, by: Person, note: str = "") -> Release:
     """End an override early, and serve the values of the design again."""
     permissions.require_override_ender(by)
-    note = remark("note", note)
+    note = clean_remark("note", note)
     release = _end(override.pk, by=by, note=note, at=timezone.now())
     if release is None:
         raise Conflict("This override has already ended.", "The design's settings are served again.")
@@ -94,49 +94,49 @@ def _expire(key: int, now: datetime) -> bool:
 def _end(key: int, *, by: Person | None, note: str, at: datetime) -> Release | None:
     """Serve the values of the design again. Return None if the override has already ended, or isn't due yet."""
     override = Override.objects.select_related("environment", "begun_by").get(pk=key)
-    integration = locks.integration(override.integration_id)
-    mine = Override.objects.running().filter(pk=key)
+    integration = locks.lock_integration(override.integration_id)
+    running = Override.objects.running().filter(pk=key)
     if by is None:
-        mine = mine.filter(expires_at__lte=at)
-    if not mine.update(ended_at=at, ended_by=by, end_note=note):
+        running = running.filter(expires_at__lte=at)
+    if not running.update(ended_at=at, ended_by=by, end_note=note):
         return None
-    before = releases.in_force(integration, override.environment)
+    before = releases.get_in_force(integration, override.environment)
     assert before is not None
     kind = Release.Kind.OVERRIDE_ENDED
     reason = note or ("" if by else "It expired.")
-    whose = by or override.begun_by
-    [release] = releases.issue(before.revision, [override.environment], kind=kind, by=whose, at=at, reason=reason)
-    releases.tell("override.ended", release, before, by=by, override=override.pk)
+    releaser = by or override.begun_by
+    [release] = releases.issue(before.revision, [override.environment], kind=kind, by=releaser, at=at, reason=reason)
+    releases.record_event("override.ended", release, before, by=by, override=override.pk)
     return release
 
 
 @transaction.atomic
 def review(override: Override, *, by: Person, note: str = "") -> Override:
     """Record that the user reviewed an override after it ended."""
-    note = remark("note", note)
-    integration = locks.integration(override.integration_id)
-    held = Override.objects.select_for_update(of=("self",)).select_related("environment").get(pk=override.pk)
-    permissions.require_override_reviewer(by, held)
-    if held.is_running:
+    note = clean_remark("note", note)
+    integration = locks.lock_integration(override.integration_id)
+    locked_override = Override.objects.select_for_update(of=("self",)).select_related("environment").get(pk=override.pk)
+    permissions.require_override_reviewer(by, locked_override)
+    if locked_override.is_running:
         raise Conflict("This override is still active.", "Review it after it has ended, or end it.")
-    if held.reviewed_at is not None:
+    if locked_override.reviewed_at is not None:
         raise Conflict("This override was already reviewed.", "No action is needed.")
-    held.reviewed_at, held.reviewed_by, held.review_note = timezone.now(), by, note
-    held.save(update_fields=("reviewed_at", "reviewed_by", "review_note"))
-    subject = f"integration/{integration.slug}/{held.environment.slug}/override/{held.pk}"
-    data = {"override": held.pk, "note": note}
+    locked_override.reviewed_at, locked_override.reviewed_by, locked_override.review_note = timezone.now(), by, note
+    locked_override.save(update_fields=("reviewed_at", "reviewed_by", "review_note"))
+    subject = f"integration/{integration.slug}/{locked_override.environment.slug}/override/{locked_override.pk}"
+    data = {"override": locked_override.pk, "note": note}
     events.record("override.reviewed", by=by, integration=integration, subject=subject, data=data)
-    return held
+    return locked_override
 
 
-def _to_override(integration: Integration, environment: Environment, seen: int | None) -> Release:
+def _get_release_to_override(integration: Integration, environment: Environment, seen_release: int | None) -> Release:
     running = Override.objects.running().filter(integration=integration, environment=environment)
     if other := running.select_related("begun_by").first():
         raise Conflict(
             f"{other.begun_by.name} overrides {environment.name} until {other.expires_at:%H:%M} UTC: {other.reason}",
             "End that one first. Only one override can be active.",
         )
-    before = releases.seen_in_force(integration, environment, seen)
+    before = releases.require_seen_in_force(integration, environment, seen_release)
     if before is None:
         raise Conflict(
             f"Nothing of {integration.name} is served in {environment.name}.", "There is nothing to override."
@@ -144,8 +144,8 @@ def _to_override(integration: Integration, environment: Environment, seen: int |
     return before
 
 
-def _laid_over(before: Release, environment: Environment, patch: Mapping[str, Any]) -> Overridden:
+def _apply_patch(before: Release, environment: Environment, patch: Mapping[str, Any]) -> Overridden:
     try:
         return overridden(before.revision.record, environment.slug, patch)
-    except InvalidRecord as unfit:
-        raise Invalid(unfit.problems, "These values cannot be served.") from None
+    except InvalidRecord as error:
+        raise Invalid(error.problems, "These values cannot be served.") from None

@@ -18,74 +18,82 @@ from registry.record.findings import InvalidRecord
 from registry.services import locks, outbox
 from registry.services.audit import events
 from registry.services.notifications import notices
-from registry.services.text import MAX_REMARK_LENGTH, Reading, remark
+from registry.services.text import MAX_REMARK_LENGTH, Validator, clean_remark
 
 
 @transaction.atomic
 def publish(
-    revision: Revision, environment: Environment, *, by: Person, reason: str = "", seen: int | None = None
+    revision: Revision, environment: Environment, *, by: Person, reason: str = "", seen_release: int | None = None
 ) -> Release:
     """Release the settings of an approved version in an environment.
 
-    `seen` is the number of the release the user saw in force, or 0 for none. If another one is in force, the call
+    `seen_release` is the number of the release the user saw in force, or 0 for none. If another one is in force, the call
     fails.
     """
     permissions.require_releaser(by)
-    reason = remark("reason", reason)
-    integration, held = locks.revision(revision.pk)
-    require_releasable(integration, held)
-    require_served_before(held, environment)
-    before = seen_in_force(integration, environment, seen)
-    return _released(held, environment, Release.Kind.PUBLISHED, before, by=by, reason=reason)
+    reason = clean_remark("reason", reason)
+    integration, locked_revision = locks.lock_revision(revision.pk)
+    require_releasable(integration, locked_revision)
+    require_served_before(locked_revision, environment)
+    before = require_seen_in_force(integration, environment, seen_release)
+    return _issue_and_record(locked_revision, environment, Release.Kind.PUBLISHED, before, by=by, reason=reason)
 
 
 @transaction.atomic
 def promote(
-    integration: Integration, environment: Environment, *, by: Person, reason: str = "", seen: int | None = None
+    integration: Integration, environment: Environment, *, by: Person, reason: str = "", seen_release: int | None = None
 ) -> Release:
     """Release what the previous environment serves. Overrides there aren't copied."""
     permissions.require_releaser(by)
-    reason = remark("reason", reason)
-    held = locks.integration(integration.pk)
+    reason = clean_remark("reason", reason)
+    locked_integration = locks.lock_integration(integration.pk)
     source = environment.promoted_from
     if source is None:
         raise Conflict(f"{environment.name} does not use promotion.", "Publish a version there instead.")
-    first = in_force(held, source)
-    if first is None:
-        raise Conflict(f"Nothing of {held.name} is served in {source.name} yet.", "Release it there first.")
-    before = seen_in_force(held, environment, seen)
-    if before is not None and before.revision_id == first.revision_id:
-        raise Conflict(f"{environment.name} serves {first.revision.version} already.", "There is nothing to promote.")
-    require_releasable(held, first.revision)
-    return _released(first.revision, environment, Release.Kind.PROMOTED, before, by=by, reason=reason)
+    source_release = get_in_force(locked_integration, source)
+    if source_release is None:
+        raise Conflict(
+            f"Nothing of {locked_integration.name} is served in {source.name} yet.", "Release it there first."
+        )
+    before = require_seen_in_force(locked_integration, environment, seen_release)
+    if before is not None and before.revision_id == source_release.revision_id:
+        raise Conflict(
+            f"{environment.name} serves {source_release.revision.version} already.", "There is nothing to promote."
+        )
+    require_releasable(locked_integration, source_release.revision)
+    return _issue_and_record(source_release.revision, environment, Release.Kind.PROMOTED, before, by=by, reason=reason)
 
 
 @transaction.atomic
-def roll_back(release: Release, *, by: Person, reason: str, seen: int | None = None) -> Release:
+def roll_back(release: Release, *, by: Person, reason: str, seen_release: int | None = None) -> Release:
     """Release the version of an older release again, under a new number."""
     permissions.require_releaser(by)
-    reading = Reading()
-    reason = reading.line("reason", reason, max_length=MAX_REMARK_LENGTH)
-    reading.done()
-    integration, held = locks.revision(release.revision_id)
+    validator = Validator()
+    reason = validator.line("reason", reason, max_length=MAX_REMARK_LENGTH)
+    validator.done()
+    integration, revision = locks.lock_revision(release.revision_id)
     require_not_retired(integration)
-    before = seen_in_force(integration, release.environment, seen)
+    before = require_seen_in_force(integration, release.environment, seen_release)
     assert before is not None
-    if before.revision_id == held.pk:
-        raise Conflict(f"{release.environment.name} serves {held.version} already.", "Choose an older release.")
-    return return_to(held, release.environment, before, by=by, reason=reason)
+    if before.revision_id == revision.pk:
+        raise Conflict(f"{release.environment.name} serves {revision.version} already.", "Choose an older release.")
+    return return_to(revision, release.environment, before, by=by, reason=reason)
 
 
 def return_to(
     revision: Revision, environment: Environment, before: Release, *, by: Person, reason: str, alert: str = ""
 ) -> Release:
     """Make and announce the release of a roll-back. If an alert caused it, the event's actor is the registry."""
-    [made] = issue(revision, [environment], kind=Release.Kind.ROLLED_BACK, by=by, at=timezone.now(), reason=reason)
-    tell(
-        _EVENTS[Release.Kind.ROLLED_BACK], made, before, by=None if alert else by, **({"alert": alert} if alert else {})
+    [release] = issue(revision, [environment], kind=Release.Kind.ROLLED_BACK, by=by, at=timezone.now(), reason=reason)
+    record_event(
+        _EVENTS[Release.Kind.ROLLED_BACK],
+        release,
+        before,
+        by=None if alert else by,
+        **({"alert": alert} if alert else {}),
     )
-    notices.rolled_back(made, before, is_automatic=bool(alert))
-    return made
+    notices.notify_rolled_back(release, before, is_automatic=bool(alert))
+    return release
 
 
 @transaction.atomic
@@ -98,24 +106,26 @@ def raise_epoch(*, by: Person, at: datetime) -> list[Release]:
     """
     permissions.require_releaser(by)
     served = Release.objects.in_force().values_list("integration_id", "environment_id", "pk")
-    held = {key: locks.integration(key) for key in sorted({integration for integration, _, _ in served})}
+    integrations = {key: locks.lock_integration(key) for key in sorted({integration for integration, _, _ in served})}
     epoch = int(at.timestamp()) // 60
     for counter in ReleaseCounter.objects.select_for_update().order_by("environment"):
         counter.epoch = max(counter.epoch + 1, epoch)
         counter.save(update_fields=("epoch",))
-    made = []
-    for before in Release.objects.in_force().filter(integration__in=held).select_related("revision", "environment"):
-        before.revision.integration = held[before.integration_id]
+    new_releases = []
+    for before in (
+        Release.objects.in_force().filter(integration__in=integrations).select_related("revision", "environment")
+    ):
+        before.revision.integration = integrations[before.integration_id]
         [release] = issue(before.revision, [before.environment], kind=Release.Kind.RESTORED, by=by, at=at)
-        tell("release.restored", release, before, by=by)
-        made.append(release)
-    return made
+        record_event("release.restored", release, before, by=by)
+        new_releases.append(release)
+    return new_releases
 
 
-def in_force(integration: Integration, environment: Environment) -> Release | None:
+def get_in_force(integration: Integration, environment: Environment) -> Release | None:
     """Return the release in force."""
-    found = Release.objects.filter(integration=integration, environment=environment).defer("body")
-    return found.select_related("revision__integration", "environment", "override").order_by("-number").first()
+    releases = Release.objects.filter(integration=integration, environment=environment).defer("body")
+    return releases.select_related("revision__integration", "environment", "override").order_by("-number").first()
 
 
 def issue(
@@ -130,38 +140,41 @@ def issue(
 ) -> list[Release]:
     """Create the next release in each environment. The caller locks the integration and records the event."""
     # A fixed order avoids deadlocks between transactions that create releases.
-    in_order = sorted(environments, key=lambda each: each.pk)
+    sorted_environments = sorted(environments, key=lambda environment: environment.pk)
     running = {
-        each.environment_id: each for each in Override.objects.running().filter(integration=revision.integration)
+        override.environment_id: override
+        for override in Override.objects.running().filter(integration=revision.integration)
     }
     releases = []
-    for environment in in_order:
+    for environment in sorted_environments:
         override = running.get(environment.pk)
-        laid = _laid_over(revision, environment, override, at=at) if override else None
-        made = _issue(
+        overlay = _apply_override(revision, environment, override, at=at) if override else None
+        release = _issue(
             revision,
             environment,
-            override if laid else None,
-            laid,
+            override if overlay else None,
+            overlay,
             kind=kind,
             by=by,
             at=at,
             reason=reason,
             rollout=rollout,
         )
-        releases.append(made)
-    outbox.put("release.published", *map(_hint, releases))
+        releases.append(release)
+    outbox.put("release.published", *map(_build_hint, releases))
     return releases
 
 
-def _laid_over(revision: Revision, environment: Environment, override: Override, *, at: datetime) -> Overridden | None:
+def _apply_override(
+    revision: Revision, environment: Environment, override: Override, *, at: datetime
+) -> Overridden | None:
     """Apply an override to another version than it was created for. If it doesn't fit, end it."""
     try:
         return overridden(revision.record, environment.slug, override.patch)
-    except InvalidRecord as unfit:
-        first = unfit.problems[0]
+    except InvalidRecord as error:
+        problem = error.problems[0]
         override.ended_at = at
-        override.end_note = f"It does not fit {revision.version}: {first.path} {first.message}."[:500]
+        override.end_note = f"It does not fit {revision.version}: {problem.path} {problem.message}."[:500]
         override.save(update_fields=("ended_at", "end_note"))
         data = {"override": override.pk, "note": override.end_note}
         subject = f"integration/{revision.integration.slug}/{environment.slug}/override/{override.pk}"
@@ -173,7 +186,7 @@ def _issue(
     revision: Revision,
     environment: Environment,
     override: Override | None,
-    laid: Overridden | None,
+    overlay: Overridden | None,
     *,
     kind: Release.Kind,
     by: Person,
@@ -181,8 +194,8 @@ def _issue(
     reason: str,
     rollout: dict[str, Any] | None,
 ) -> Release:
-    counter = _next(environment)
-    record, forced = (laid.record, laid.forced) if laid else (revision.record, {})
+    counter = _increment_counter(environment)
+    record, forced = (overlay.record, overlay.forced) if overlay else (revision.record, {})
     body = to_canonical_bytes(
         {
             **compile_settings(record, environment.slug, forced=forced),
@@ -217,14 +230,14 @@ def _issue(
     )
 
 
-def _next(environment: Environment) -> ReleaseCounter:
+def _increment_counter(environment: Environment) -> ReleaseCounter:
     counter, _ = ReleaseCounter.objects.select_for_update().get_or_create(environment=environment)
     counter.number += 1
     counter.save(update_fields=("number",))
     return counter
 
 
-def _hint(release: Release) -> dict[str, str | int]:
+def _build_hint(release: Release) -> dict[str, str | int]:
     return {
         "environment": release.environment.slug,
         "integration": release.integration.slug,
@@ -254,16 +267,18 @@ def require_served_before(revision: Revision, environment: Environment) -> None:
         )
 
 
-def seen_in_force(integration: Integration, environment: Environment, seen: int | None) -> Release | None:
+def require_seen_in_force(
+    integration: Integration, environment: Environment, seen_release: int | None
+) -> Release | None:
     """Return the release in force. Raise an error if the user saw another one."""
-    found = in_force(integration, environment)
-    number = found.number if found else 0
-    if seen is not None and seen != number:
+    release = get_in_force(integration, environment)
+    number = release.number if release else 0
+    if seen_release is not None and seen_release != number:
         raise Conflict(
-            f"{environment.name} serves release {number} now; you saw {seen or 'none'}.",
+            f"{environment.name} serves release {number} now; you saw {seen_release or 'none'}.",
             "Check what is served now and try again.",
         )
-    return found
+    return release
 
 
 _EVENTS = {
@@ -274,15 +289,15 @@ _EVENTS = {
 }
 
 
-def _released(
+def _issue_and_record(
     revision: Revision, environment: Environment, kind: Release.Kind, before: Release | None, *, by: Person, reason: str
 ) -> Release:
     [release] = issue(revision, [environment], kind=kind, by=by, at=timezone.now(), reason=reason)
-    tell(_EVENTS[kind], release, before, by=by)
+    record_event(_EVENTS[kind], release, before, by=by)
     return release
 
 
-def tell(kind: str, release: Release, before: Release | None, *, by: Person | None, **more: Any) -> None:
+def record_event(kind: str, release: Release, before: Release | None, *, by: Person | None, **more: Any) -> None:
     """Record the event of a release."""
     integration = release.integration
     data = {

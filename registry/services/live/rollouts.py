@@ -21,7 +21,7 @@ from registry.services.audit import events
 from registry.services.live import releases
 from registry.services.live.safeguard import CRITICAL, had_trouble_before
 from registry.services.notifications import notices
-from registry.services.text import MAX_REMARK_LENGTH, Reading, remark
+from registry.services.text import MAX_REMARK_LENGTH, Validator, clean_remark
 
 RANGES = {"percent": (1, 50), "minutes": (2, 1_440), "tolerance_percent": (0, 50)}
 RELEASE_TO_ALL = "Release the version to all instances instead."
@@ -38,46 +38,52 @@ class Plan:
 
 @transaction.atomic
 def start(
-    revision: Revision, environment: Environment, plan: Plan, *, by: Person, reason: str = "", seen: int | None = None
+    revision: Revision,
+    environment: Environment,
+    plan: Plan,
+    *,
+    by: Person,
+    reason: str = "",
+    seen_release: int | None = None,
 ) -> Rollout:
     """Serve an approved version to a share of the instances. All other clients keep the version in force."""
     permissions.require_releaser(by)
-    reason = _validated(plan, reason)
-    integration, revision = locks.revision(revision.pk)
+    reason = _validate_plan(plan, reason)
+    integration, revision = locks.lock_revision(revision.pk)
     releases.require_releasable(integration, revision)
     releases.require_served_before(revision, environment)
-    before = releases.seen_in_force(integration, environment, seen)
+    before = releases.require_seen_in_force(integration, environment, seen_release)
     if before is None:
         raise Conflict(f"Nothing is served in {environment.name} to compare with.", RELEASE_TO_ALL)
     _require_comparable(revision, before)
     now = timezone.now()
-    chosen, total = _choose(before, plan.percent, now)
-    served = {
+    instance_names, total = _choose_instances(before, plan.percent, now)
+    rollout_body = {
         **compile_settings(revision.record, environment.slug),
         "revision": revision.version,
         "content_hash": revision.content_hash,
-        "instances": sorted(map(digest, chosen)),
+        "instances": sorted(map(digest, instance_names)),
     }
     [release] = releases.issue(
-        before.revision, [environment], kind=Release.Kind.ROLLOUT, by=by, at=now, reason=reason, rollout=served
+        before.revision, [environment], kind=Release.Kind.ROLLOUT, by=by, at=now, reason=reason, rollout=rollout_body
     )
     if len(release.body) > MAX_BODY_SIZE:
         raise Conflict("The settings of both versions are too large for one release.", RELEASE_TO_ALL)
-    for unnoticed in Rollout.objects.running().filter(integration=integration, environment=environment):
-        _mark_replaced(unnoticed, before, now)
+    for stale_rollout in Rollout.objects.running().filter(integration=integration, environment=environment):
+        _mark_replaced(stale_rollout, before, now)
     rollout = Rollout.objects.create(
         integration=integration,
         environment=environment,
         revision=revision,
         release=release,
-        chosen_instances=len(chosen),
+        chosen_instances=len(instance_names),
         total_instances=total,
         tolerance_percent=plan.tolerance_percent,
         started_by=by,
         started_at=now,
         due_at=now + timedelta(minutes=plan.minutes),
     )
-    releases.tell("rollout.started", release, before, by=by, rollout=_described(rollout) | asdict(plan))
+    releases.record_event("rollout.started", release, before, by=by, rollout=_describe(rollout) | asdict(plan))
     return rollout
 
 
@@ -85,7 +91,7 @@ def start(
 def complete(rollout: Rollout, *, by: Person, note: str = "") -> Rollout:
     """Release the version to all instances without waiting."""
     permissions.require_releaser(by)
-    note = remark("note", note)
+    note = clean_remark("note", note)
     rollout = _lock_running(rollout)
     releases.require_not_retired(rollout.integration)
     _complete(rollout, note, by=by, at=timezone.now())
@@ -96,7 +102,7 @@ def complete(rollout: Rollout, *, by: Person, note: str = "") -> Rollout:
 def roll_back(rollout: Rollout, *, by: Person, note: str = "") -> Rollout:
     """Return all instances to the previous version."""
     permissions.require_rollout_stopper(by)
-    note = remark("note", note)
+    note = clean_remark("note", note)
     rollout = _lock_running(rollout)
     _roll_back(rollout, note, by=by, at=timezone.now())
     return rollout
@@ -115,21 +121,21 @@ def _watch(rollout: Rollout, now: datetime) -> None:
         return
     if in_force.pk != rollout.release_id:
         _mark_replaced(rollout, in_force, now)
-    elif reason := _objection(rollout, now):
+    elif reason := _find_objection(rollout, now):
         _roll_back(rollout, reason[:MAX_REMARK_LENGTH], by=None, at=now)
     elif now >= rollout.due_at:
         _complete(rollout, "The error rate stayed within the tolerance.", by=None, at=now)
 
 
-def _objection(rollout: Rollout, now: datetime) -> str:
+def _find_objection(rollout: Rollout, now: datetime) -> str:
     """Return why the rollout must be rolled back now, or ""."""
     try:
         releases.require_not_retired(rollout.integration)
-    except DomainError as refusal:
-        return refusal.message
+    except DomainError as error:
+        return error.message
     if not permissions.may_release(rollout.started_by):
         return f"{rollout.started_by.name} can no longer publish releases."
-    reports = _reports(rollout.release, now)
+    reports = _select_recent_reports(rollout.release, now)
     if refusing := reports.filter(refused_number=rollout.release.number).first():
         return f"{refusing.instance.name} refused the release: {refusing.refused_reason}"
     alerts = Alert.objects.filter(integration=rollout.integration, environment=rollout.environment)
@@ -142,52 +148,52 @@ def _objection(rollout: Rollout, now: datetime) -> str:
     return objection(rollout.new, rollout.old, tolerance_percent=rollout.tolerance_percent, is_over=is_over)
 
 
-def _validated(plan: Plan, reason: str) -> str:
-    reading = Reading()
+def _validate_plan(plan: Plan, reason: str) -> str:
+    validator = Validator()
     for name, (low, high) in RANGES.items():
         if not low <= getattr(plan, name) <= high:
-            reading.refuse(name, "is out of range", f"Enter a whole number from {low} to {high:,}.")
-    reason = reading.line("reason", reason, max_length=MAX_REMARK_LENGTH, required=False)
-    reading.done()
+            validator.add_error(name, "is out of range", f"Enter a whole number from {low} to {high:,}.")
+    reason = validator.line("reason", reason, max_length=MAX_REMARK_LENGTH, required=False)
+    validator.done()
     return reason
 
 
 def _require_comparable(revision: Revision, before: Release) -> None:
-    where = before.environment.name
+    environment_name = before.environment.name
     if before.kind == Release.Kind.ROLLOUT:
-        raise Conflict(f"A rollout is running in {where}.", "Complete it or roll it back first.")
+        raise Conflict(f"A rollout is running in {environment_name}.", "Complete it or roll it back first.")
     if before.content_hash == revision.content_hash:
-        raise Conflict(f"{where} serves these settings already.", "There is nothing to roll out.")
+        raise Conflict(f"{environment_name} serves these settings already.", "There is nothing to roll out.")
     if before.override_id:
-        raise Conflict(f"An override is active in {where}.", "End it first.")
+        raise Conflict(f"An override is active in {environment_name}.", "End it first.")
     # Every party of the previous version can read the release, and so the new version in it.
     remaining = IndexedParty.objects.filter(revision=revision).values("system_slug")
     if IndexedParty.objects.filter(revision=before.revision).exclude(system_slug__in=remaining).exists():
         raise Conflict(f"{revision.version} removes a system from the integration.", RELEASE_TO_ALL)
 
 
-def _choose(before: Release, percent: int, now: datetime) -> tuple[list[str], int]:
+def _choose_instances(before: Release, percent: int, now: datetime) -> tuple[list[str], int]:
     """Return the names of random instances for the new version, and the number of instances that make calls."""
-    current = _reports(before, now).filter(release_number=before.number)
+    current = _select_recent_reports(before, now).filter(release_number=before.number)
     callers = {
         name: follows_rollouts
         for name, follows_rollouts, counters in current.values_list(
             "instance__name", "instance__follows_rollouts", "counters"
         )
-        if any(each.get("calls") for each in counters.values())
+        if any(totals.get("calls") for totals in counters.values())
     }
-    able = [name for name, follows_rollouts in callers.items() if follows_rollouts]
-    count = min(share(len(callers), percent), len(able))
+    candidates = [name for name, follows_rollouts in callers.items() if follows_rollouts]
+    count = min(share(len(callers), percent), len(candidates))
     if not count:
         raise Conflict(
             f"A rollout needs two instances that report calls in {before.environment.name}, one of them with an SDK "
             "that supports rollouts.",
             RELEASE_TO_ALL,
         )
-    return SystemRandom().sample(able, count), len(callers)
+    return SystemRandom().sample(candidates, count), len(callers)
 
 
-def _reports(release: Release, now: datetime) -> QuerySet[InstanceReport]:
+def _select_recent_reports(release: Release, now: datetime) -> QuerySet[InstanceReport]:
     return InstanceReport.objects.filter(
         integration=release.integration_id, environment=release.environment_id, reported_at__gte=now - SILENT_AFTER
     )
@@ -195,10 +201,10 @@ def _reports(release: Release, now: datetime) -> QuerySet[InstanceReport]:
 
 def _lock(rollout: Rollout) -> tuple[Rollout, Release]:
     """Lock the integration. Return the rollout as it is now, and the release in force."""
-    integration = locks.integration(rollout.integration_id)
+    integration = locks.lock_integration(rollout.integration_id)
     current = Rollout.objects.with_related().without_documents().get(pk=rollout.pk)
     current.revision.integration = current.release.revision.integration = integration
-    in_force = releases.in_force(integration, current.environment)
+    in_force = releases.get_in_force(integration, current.environment)
     assert in_force is not None
     return current, in_force
 
@@ -218,13 +224,13 @@ def _complete(rollout: Rollout, note: str, *, by: Person | None, at: datetime) -
 def _roll_back(rollout: Rollout, note: str, *, by: Person | None, at: datetime) -> None:
     _end(rollout, Rollout.State.ROLLED_BACK, note, by=by, at=at)
     _release(rollout, rollout.release.revision, Release.Kind.ROLLED_BACK, "release.rolled_back", at)
-    notices.rollout_rolled_back(rollout)
+    notices.notify_rollout_rolled_back(rollout)
 
 
 def _mark_replaced(rollout: Rollout, in_force: Release, at: datetime) -> None:
     _end(rollout, Rollout.State.REPLACED, f"Release {in_force.number} replaced it.", by=None, at=at)
     subject = f"integration/{rollout.integration.slug}/{rollout.environment.slug}/{rollout.release.number}"
-    data = {"rollout": _described(rollout), "note": rollout.end_note}
+    data = {"rollout": _describe(rollout), "note": rollout.end_note}
     events.record("rollout.replaced", by=None, integration=rollout.integration, subject=subject, data=data)
 
 
@@ -238,8 +244,8 @@ def _release(rollout: Rollout, revision: Revision, kind: Release.Kind, event: st
     [release] = releases.issue(
         revision, [rollout.environment], kind=kind, by=responsible, at=at, reason=rollout.end_note
     )
-    releases.tell(event, release, rollout.release, by=rollout.ended_by, rollout=_described(rollout))
+    releases.record_event(event, release, rollout.release, by=rollout.ended_by, rollout=_describe(rollout))
 
 
-def _described(rollout: Rollout) -> dict[str, Any]:
+def _describe(rollout: Rollout) -> dict[str, Any]:
     return {"id": rollout.pk, "version": rollout.revision.version, "instances": rollout.chosen_instances}

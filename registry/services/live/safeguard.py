@@ -16,13 +16,13 @@ from registry.monitoring.signals import SIGNALS, SYNTHETIC_CHECK
 from registry.services import locks
 from registry.services.live import releases
 
-SOON = timedelta(minutes=30)
+SUSPICION_WINDOW = timedelta(minutes=30)
 CRITICAL = "critical"
-CAUSES = (Release.Kind.APPROVAL, Release.Kind.PUBLISHED, Release.Kind.SCHEDULED, Release.Kind.PROMOTED)
+VERSION_CHANGING_KINDS = (Release.Kind.APPROVAL, Release.Kind.PUBLISHED, Release.Kind.SCHEDULED, Release.Kind.PROMOTED)
 """The kinds of releases that bring another version."""
 FAILING_CALLS = (SIGNALS["circuit_open"].alert, SIGNALS["error_rate"].alert, SYNTHETIC_CHECK.alert)
 """The alerts that show an outage whatever their severity."""
-CALM = timedelta(minutes=5)
+MIN_CALM_PERIOD = timedelta(minutes=5)
 """An alert that ended less than this before a release may only have paused."""
 MIN_FAILED_CALLS = 5
 """Fewer failed calls just before a release are not taken for an outage."""
@@ -35,17 +35,17 @@ class Suspicion:
     release: Release
     before: Release
 
-    def minutes(self, alert: Alert) -> int:
+    def count_minutes_until(self, alert: Alert) -> int:
         """Return how long after the release the alert started."""
         return int((alert.started_at - self.release.released_at).total_seconds()) // 60
 
 
-def suspicion(alert: Alert) -> Suspicion | None:
+def find_suspicion(alert: Alert) -> Suspicion | None:
     """Return the release in force if the trouble began soon after it and another version preceded it."""
     if alert.environment is None:
         return None
-    release = releases.in_force(alert.integration, alert.environment)
-    if release is None or release.kind not in CAUSES or not _is_soon(alert, release):
+    release = releases.get_in_force(alert.integration, alert.environment)
+    if release is None or release.kind not in VERSION_CHANGING_KINDS or not _is_soon(alert, release):
         return None
     earlier = Release.objects.filter(integration=alert.integration, environment=alert.environment)
     others = earlier.filter(number__lt=release.number).exclude(revision=release.revision_id)
@@ -64,7 +64,7 @@ def _had_alert_before(release: Release) -> bool:
     alerts = Alert.objects.filter(
         Q(environment=release.environment_id) | Q(environment__isnull=True),
         Q(severity=CRITICAL) | Q(name__in=FAILING_CALLS),
-        Q(ended_at__gte=release.released_at - CALM)
+        Q(ended_at__gte=release.released_at - MIN_CALM_PERIOD)
         | Q(ended_at__isnull=True, seen_at__gte=release.released_at - REPEATED_WITHIN),
         integration=release.integration_id,
     )
@@ -109,21 +109,23 @@ def roll_back(alert: Alert) -> Release | None:
 
 @transaction.atomic
 def _roll_back(alert: Alert) -> Release | None:
-    alert.integration = locks.integration(alert.integration_id)
-    found = suspicion(alert)
-    if found is None or not found.release.revision.record.monitoring.roll_back_on_alert:
+    alert.integration = locks.lock_integration(alert.integration_id)
+    suspicion = find_suspicion(alert)
+    if suspicion is None or not suspicion.release.revision.record.monitoring.roll_back_on_alert:
         return None
-    if timezone.now() - found.release.released_at > SOON:
+    if timezone.now() - suspicion.release.released_at > SUSPICION_WINDOW:
         return None
     releases.require_not_retired(alert.integration)
-    by = found.release.released_by
-    reason = f"{alert.name} started {found.minutes(alert)} minutes after release {found.release.number}."[:500]
-    revision = found.before.revision
+    by = suspicion.release.released_by
+    reason = f"{alert.name} started {suspicion.count_minutes_until(alert)} minutes after release {suspicion.release.number}."[
+        :500
+    ]
+    revision = suspicion.before.revision
     revision.integration = alert.integration
     return releases.return_to(
-        revision, found.release.environment, found.release, by=by, reason=reason, alert=alert.name
+        revision, suspicion.release.environment, suspicion.release, by=by, reason=reason, alert=alert.name
     )
 
 
 def _is_soon(alert: Alert, release: Release) -> bool:
-    return timedelta() <= alert.started_at - release.released_at <= SOON
+    return timedelta() <= alert.started_at - release.released_at <= SUSPICION_WINDOW

@@ -9,9 +9,9 @@ from typing import Any
 from django.db import connection
 
 from registry.models import Environment
-from registry.models.instances import ATTEMPT_COUNTERS, COUNTED
+from registry.models.instances import ATTEMPT_COUNTERS, COUNTERS
 
-TOTALS = (*COUNTED, *ATTEMPT_COUNTERS)
+TOTALS = (*COUNTERS, *ATTEMPT_COUNTERS)
 
 
 @dataclass(frozen=True, slots=True)
@@ -69,9 +69,9 @@ _ADD_TO_TOTAL = """
 """
 
 
-def add(environment: Environment, grown: Mapping[tuple[int, str], Growth], now: datetime) -> None:
+def add(environment: Environment, growths: Mapping[tuple[int, str], Growth], now: datetime) -> None:
     """Add the increases. Rows are always updated in the same order, to avoid deadlocks between instances."""
-    if not grown:
+    if not growths:
         return
     rows = [
         {
@@ -80,9 +80,9 @@ def add(environment: Environment, grown: Mapping[tuple[int, str], Growth], now: 
             **dict(zip("cfrxtae", growth.counts, strict=True)),
             "l": growth.latency,
         }
-        for key, growth in sorted(grown.items(), key=lambda each: each[0])
+        for key, growth in sorted(growths.items(), key=lambda pair: pair[0])
     ]
-    given: dict[str, Any] = {"environment": environment.pk, "now": now, "rows": json.dumps(rows)}
+    params: dict[str, Any] = {"environment": environment.pk, "now": now, "rows": json.dumps(rows)}
     with connection.cursor() as cursor:
-        cursor.execute(_ADD_TO_MINUTE, given)
-        cursor.execute(_ADD_TO_TOTAL, given)
+        cursor.execute(_ADD_TO_MINUTE, params)
+        cursor.execute(_ADD_TO_TOTAL, params)

@@ -16,7 +16,7 @@ MAX_NAME_LENGTH, MAX_SUMMARY_LENGTH, MAX_SEVERITY_LENGTH = 300, 500, 50
 
 
 @dataclass(frozen=True, slots=True)
-class Reported:
+class AlertReport:
     """An alert as Alertmanager reports it. `integration` and `environment` are slugs from its labels."""
 
     integration: str
@@ -29,33 +29,33 @@ class Reported:
     ended_at: datetime | None
 
 
-def receive(alerts: Sequence[Reported], *, by: Person) -> int:
+def receive(alerts: Sequence[AlertReport], *, by: Person) -> int:
     """Store new alerts, update known ones, and return how many belong to an integration. Others are ignored.
 
     A critical alert that follows a release closely rolls it back, if the design record says so.
     """
     permissions.require_alert_reporter(by)
     integrations = dict(
-        Integration.objects.filter(slug__in={each.integration for each in alerts}).values_list("slug", "pk")
+        Integration.objects.filter(slug__in={report.integration for report in alerts}).values_list("slug", "pk")
     )
     environments = dict(
-        Environment.objects.filter(slug__in={each.environment for each in alerts}).values_list("slug", "pk")
+        Environment.objects.filter(slug__in={report.environment for report in alerts}).values_list("slug", "pk")
     )
     now = timezone.now()
     rows = {
-        (integrations[each.integration], each.fingerprint, each.started_at): Alert(
-            integration_id=integrations[each.integration],
-            environment_id=environments.get(each.environment),
-            fingerprint=each.fingerprint,
-            name=_line(each.name, MAX_NAME_LENGTH),
-            severity=_line(each.severity, MAX_SEVERITY_LENGTH),
-            summary=_line(each.summary, MAX_SUMMARY_LENGTH),
-            started_at=each.started_at,
-            ended_at=each.ended_at,
+        (integrations[report.integration], report.fingerprint, report.started_at): Alert(
+            integration_id=integrations[report.integration],
+            environment_id=environments.get(report.environment),
+            fingerprint=report.fingerprint,
+            name=_to_single_line(report.name, MAX_NAME_LENGTH),
+            severity=_to_single_line(report.severity, MAX_SEVERITY_LENGTH),
+            summary=_to_single_line(report.summary, MAX_SUMMARY_LENGTH),
+            started_at=report.started_at,
+            ended_at=report.ended_at,
             seen_at=now,
         )
-        for each in alerts
-        if each.integration in integrations
+        for report in alerts
+        if report.integration in integrations
     }
     with transaction.atomic():
         # Rows are always written in the same order, to avoid deadlocks between two reports.
@@ -95,5 +95,5 @@ def prune(*, at: datetime | None = None) -> int:
     return deleted
 
 
-def _line(text: str, max_length: int) -> str:
+def _to_single_line(text: str, max_length: int) -> str:
     return " ".join(text.replace("\x00", " ").split())[:max_length]

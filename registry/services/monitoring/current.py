@@ -11,11 +11,11 @@ from registry.models import Environment, Integration
 from registry.models.instances import SILENT_AFTER
 from registry.services.monitoring.waiting_letters import WAITING
 
-WITHIN = timedelta(hours=1)
+WINDOW = timedelta(hours=1)
 
 
 @dataclass(frozen=True, slots=True)
-class Current:
+class EnvironmentHealth:
     """One environment. Values that nothing reports are None."""
 
     environment: Environment
@@ -69,21 +69,21 @@ _CURRENT = f"""
 """  # noqa: S608
 
 
-def by_environment(integration: Integration) -> list[Current]:
+def load_by_environment(integration: Integration) -> list[EnvironmentHealth]:
     """Return all environments in their order."""
     now = timezone.now()
-    asked: dict[str, Any] = {
+    params: dict[str, Any] = {
         "integration": integration.pk,
         "in_force": integration.in_force_id,
-        "since": now - WITHIN,
+        "since": now - WINDOW,
         "heard": now - SILENT_AFTER,
     }
     with connection.cursor() as cursor:
-        cursor.execute(_CURRENT, asked)
-        found = {key: values for key, *values in cursor.fetchall()}
+        cursor.execute(_CURRENT, params)
+        values_by_id = {key: values for key, *values in cursor.fetchall()}
 
-    def current(environment: Environment) -> Current:
-        calls, failed, rejected, is_open, reported, lag, letters = found.get(environment.pk, [None] * 7)
-        return Current(environment, calls, failed, rejected, is_open if reported else None, lag, letters)
+    def build_health(environment: Environment) -> EnvironmentHealth:
+        calls, failed, rejected, is_open, reported, lag, letters = values_by_id.get(environment.pk, [None] * 7)
+        return EnvironmentHealth(environment, calls, failed, rejected, is_open if reported else None, lag, letters)
 
-    return [current(each) for each in Environment.objects.all()]
+    return [build_health(environment) for environment in Environment.objects.all()]

@@ -30,41 +30,41 @@ _BREAKERS = """coalesce((
 _NAMES = ArrayField(TextField())
 
 
-def fingerprint(slug: str = "") -> str:
+def compute_fingerprint(slug: str = "") -> str:
     """Return a hash of everything the files depend on, for one integration or for all. Empty if none is in force."""
-    said = ("slug", "name", "in_force__major", "in_force__minor", "in_force__content_hash")
-    found = list(_in_force(slug).values_list(*said))
-    if not found:
+    columns = ("slug", "name", "in_force__major", "in_force__minor", "in_force__content_hash")
+    rows = list(_select_in_force(slug).values_list(*columns))
+    if not rows:
         return ""
-    about = (_code(), settings.PUBLIC_URL, _places(), found)
-    return hashlib.sha256(repr(about).encode()).hexdigest()
+    inputs = (_hash_generator_code(), settings.PUBLIC_URL, _load_environments(), rows)
+    return hashlib.sha256(repr(inputs).encode()).hexdigest()
 
 
-def subjects(slug: str = "") -> Iterator[Subject]:
+def iter_subjects(slug: str = "") -> Iterator[Subject]:
     """Yield one integration or all, by slug."""
-    places, url = _places(), settings.PUBLIC_URL.rstrip("/")
+    environments, url = _load_environments(), settings.PUBLIC_URL.rstrip("/")
     unused = Cast(Value(UNUSED, output_field=_NAMES), _NAMES)
     used = Func("in_force__document", unused, template="(%(expressions)s)", arg_joiner=" - ", output_field=JSONField())
-    about = ("slug", "name", "in_force__major", "in_force__minor", "in_force__format", "used", "breakers")
+    columns = ("slug", "name", "in_force__major", "in_force__minor", "in_force__format", "used", "breakers")
     breakers = Func("in_force__document", template=_BREAKERS, output_field=JSONField())
-    found = _in_force(slug).annotate(used=used, breakers=breakers).values_list(*about)
-    for slug_, name, major, minor, stored_as, document, contracts in found.iterator(chunk_size=CHUNK):
+    rows = _select_in_force(slug).annotate(used=used, breakers=breakers).values_list(*columns)
+    for slug_, name, major, minor, stored_as, document, contracts in rows.iterator(chunk_size=CHUNK):
         record = DesignRecord.model_validate(upgrade(document | {"contracts": contracts}, stored_format=stored_as))
-        yield Subject(slug_, name, f"{major}.{minor}", record, places, url)
+        yield Subject(slug_, name, f"{major}.{minor}", record, environments, url)
 
 
-def _in_force(slug: str) -> Any:
-    found = Integration.objects.filter(in_force__isnull=False).exclude(state=Integration.State.RETIRED)
-    return (found.filter(slug=slug) if slug else found).order_by("slug")
+def _select_in_force(slug: str) -> Any:
+    integrations = Integration.objects.filter(in_force__isnull=False).exclude(state=Integration.State.RETIRED)
+    return (integrations.filter(slug=slug) if slug else integrations).order_by("slug")
 
 
-def _places() -> tuple[MonitoredEnvironment, ...]:
-    found = Environment.objects.order_by("slug").values_list("slug", "is_production")
-    return tuple(MonitoredEnvironment(slug, is_production) for slug, is_production in found)
+def _load_environments() -> tuple[MonitoredEnvironment, ...]:
+    rows = Environment.objects.order_by("slug").values_list("slug", "is_production")
+    return tuple(MonitoredEnvironment(slug, is_production) for slug, is_production in rows)
 
 
 @cache
-def _code() -> str:
+def _hash_generator_code() -> str:
     """Return a hash of the code that writes the files, so that their ETags change when it does."""
     files = sorted(Path(monitoring.__file__).parent.glob("*.py"))
-    return hashlib.sha256(b"".join(each.read_bytes() for each in files)).hexdigest()
+    return hashlib.sha256(b"".join(file.read_bytes() for file in files)).hexdigest()

@@ -9,7 +9,7 @@ from redis.exceptions import RedisError
 log = logging.getLogger(__name__)
 
 KEY = "worker-seen"
-STARTED = time.time()
+STARTED_AT = time.time()
 
 
 def beat() -> None:
@@ -20,12 +20,12 @@ def beat() -> None:
         log.warning("the worker's heartbeat was not recorded: the cache does not answer")
 
 
-def silent_seconds() -> float:
+def get_silent_seconds() -> float:
     """Return the seconds since the last heartbeat, or since the start of this process if there is none or the cache
     isn't available.
     """
     try:
-        seen = float(cache.get(KEY, STARTED))
+        last_beat = float(cache.get(KEY, STARTED_AT))
     except RedisError:
-        seen = STARTED
-    return max(0.0, time.time() - seen)
+        last_beat = STARTED_AT
+    return max(0.0, time.time() - last_beat)

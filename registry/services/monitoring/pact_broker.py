@@ -15,7 +15,7 @@ from redis.exceptions import RedisError
 from registry import outgoing_http
 from registry.errors import DomainError
 from registry.exporters.pact import PactFile, build_pacts
-from registry.models import Integration, System, version_of
+from registry.models import Integration, System, to_version
 from registry.services.monitoring import scenario_results
 from registry.services.monitoring.scenario_results import Reported
 
@@ -27,39 +27,41 @@ PROBLEM_SECONDS = 3_600
 """How long a problem is remembered. Brokers are read every 15 minutes."""
 
 
-class NoAnswer(Exception):
+class PactBrokerError(Exception):
     """The broker did not return results. The message says why."""
 
 
-class NoResult(NoAnswer):
+class MissingResultError(PactBrokerError):
     """The broker works, but has no result for one pact."""
 
 
 def read_all() -> int:
     """Read the results of all records in force that name a broker, and return how many changed."""
-    told = Integration.objects.filter(in_force__document__testing__pact__has_key="broker_url")
-    changed = 0
-    for integration in told.exclude(state=Integration.State.RETIRED).select_related("in_force").iterator(chunk_size=50):
+    integrations = Integration.objects.filter(in_force__document__testing__pact__has_key="broker_url")
+    changed_count = 0
+    for integration in (
+        integrations.exclude(state=Integration.State.RETIRED).select_related("in_force").iterator(chunk_size=50)
+    ):
         problem = ""
         try:
-            changed += read(integration)
-        except (NoAnswer, DomainError) as error:
+            changed_count += read(integration)
+        except (PactBrokerError, DomainError) as error:
             problem = str(error)
             log.warning("no results from the Pact broker of %s: %s", integration.slug, problem)
         with suppress(RedisError):
-            cache.set(_problem_key(integration), problem, PROBLEM_SECONDS)
-    return changed
+            cache.set(_build_problem_key(integration), problem, PROBLEM_SECONDS)
+    return changed_count
 
 
 def find_problem(integration: Integration) -> str:
     """Return why the broker of the version in force could not be read the last time, or an empty string."""
     try:
-        return str(cache.get(_problem_key(integration), ""))
+        return str(cache.get(_build_problem_key(integration), ""))
     except RedisError:
         return ""
 
 
-def _problem_key(integration: Integration) -> str:
+def _build_problem_key(integration: Integration) -> str:
     return f"pact-broker:problem:{integration.in_force_id}"
 
 
@@ -69,26 +71,26 @@ def read(integration: Integration) -> int:
     Raises NoAnswer.
     """
     assert integration.in_force is not None
-    version = version_of(integration.in_force)
-    last, changed = scenario_results.last_results(version), 0
+    version = to_version(integration.in_force)
+    last_results, changed_count = scenario_results.load_last_results(version), 0
     problems: list[str] = []
     for file in build_pacts(version.record):
         try:
-            found = _ask(integration.slug, version.record.testing.pact.broker_url or "", file)
-        except NoResult as problem:
-            problems.append(str(problem))
+            report = _fetch_result(integration.slug, version.record.testing.pact.broker_url or "", file)
+        except MissingResultError as error:
+            problems.append(str(error))
             continue
-        known = last.get(file.title)
+        last_result = last_results.get(file.title)
         provider = System.objects.filter(slug=file.systems[1]).first()
-        if found and provider and (known is None or known.outcome != found.outcome):
-            scenario_results.report(integration, version, [found], by=provider)
-            changed += 1
+        if report and provider and (last_result is None or last_result.outcome != report.outcome):
+            scenario_results.report(integration, version, [report], by=provider)
+            changed_count += 1
     if problems:
-        raise NoAnswer(" ".join(problems))
-    return changed
+        raise PactBrokerError(" ".join(problems))
+    return changed_count
 
 
-def _ask(slug: str, broker: str, file: PactFile) -> Reported | None:
+def _fetch_result(slug: str, broker: str, file: PactFile) -> Reported | None:
     """Return the result for the latest versions on both main branches. None if the pact is not verified yet."""
     try:
         rows = _fetch_rows(slug, broker, file, on_main_branch=True)
@@ -96,11 +98,13 @@ def _ask(slug: str, broker: str, file: PactFile) -> Reported | None:
             # Teams that publish without branches have no main branch.
             latest = _fetch_rows(slug, broker, file, on_main_branch=False)
             if any(map(_has_branch, latest)):
-                raise NoResult(f"It has no result for the main branches of {file.consumer} and {file.provider}.")
+                raise MissingResultError(
+                    f"It has no result for the main branches of {file.consumer} and {file.provider}."
+                )
             rows = latest
         return _parse_result(rows[0], file) if rows else None
     except (ValueError, KeyError, TypeError, AttributeError, RecursionError):
-        raise NoAnswer("It returned something else than a matrix.") from None
+        raise PactBrokerError("It returned something else than a matrix.") from None
 
 
 def _fetch_rows(slug: str, broker: str, file: PactFile, *, on_main_branch: bool) -> list[Any]:
@@ -113,17 +117,17 @@ def _fetch_rows(slug: str, broker: str, file: PactFile, *, on_main_branch: bool)
     url = f"{broker.rstrip('/')}/matrix?{urlencode(query)}"
     headers = {"Accept": "application/hal+json", "User-Agent": "integration-registry", **_authorize(slug)}
     try:
-        answer = outgoing_http.send("GET", url, b"", headers, allowed=settings.CHECK_NETWORKS)
-    except (outgoing_http.Refused, outgoing_http.Failed) as problem:
-        raise NoAnswer(str(problem)) from None
-    if answer.status in (401, 403):
+        response = outgoing_http.send("GET", url, b"", headers, allowed=settings.CHECK_NETWORKS)
+    except (outgoing_http.Refused, outgoing_http.Failed) as error:
+        raise PactBrokerError(str(error)) from None
+    if response.status in (401, 403):
         fix = f"An operator puts a token or user:password into the file {slug}/{TOKEN} in CHECK_SECRETS."
-        raise NoAnswer(f"It responded {answer.status}. {fix}")
-    if answer.status == 400:
-        raise NoResult(f"It responded 400, as it does if it doesn't know {file.consumer} or {file.provider}.")
-    if answer.status != 200:
-        raise NoAnswer(f"It responded {answer.status}.")
-    return list(json.loads(answer.body)["matrix"])
+        raise PactBrokerError(f"It responded {response.status}. {fix}")
+    if response.status == 400:
+        raise MissingResultError(f"It responded 400, as it does if it doesn't know {file.consumer} or {file.provider}.")
+    if response.status != 200:
+        raise PactBrokerError(f"It responded {response.status}.")
+    return list(json.loads(response.body)["matrix"])
 
 
 def _authorize(slug: str) -> dict[str, str]:
@@ -133,12 +137,12 @@ def _authorize(slug: str) -> dict[str, str]:
     except FileNotFoundError:
         return {}
     except (OSError, UnicodeDecodeError):
-        raise NoAnswer(f"The file {slug}/{TOKEN} in CHECK_SECRETS can't be read.") from None
+        raise PactBrokerError(f"The file {slug}/{TOKEN} in CHECK_SECRETS can't be read.") from None
     if ":" in credential:
         return {"Authorization": f"Basic {base64.b64encode(credential.encode()).decode()}"}
     # The HTTP client would quote an invalid header in its error, which pages show.
     if not credential.isascii() or not credential.isprintable():
-        raise NoAnswer(f"The file {slug}/{TOKEN} in CHECK_SECRETS must have one line: a token or user:password.")
+        raise PactBrokerError(f"The file {slug}/{TOKEN} in CHECK_SECRETS must have one line: a token or user:password.")
     return {"Authorization": f"Bearer {credential}"} if credential else {}
 
 

@@ -19,64 +19,64 @@ from registry.monitoring.subject import match_service_metrics
 log = logging.getLogger(__name__)
 
 TIMEOUT_S = 2.0
-KEPT_S = 15
+CACHE_SECONDS = 15
 Values = dict[tuple[str, str], float]
 """By the name of the metric and the environment's slug."""
 
 
-class NoAnswer(Exception):
+class PrometheusError(Exception):
     """Prometheus did not return values."""
 
 
-def current_values(slug: str, names: Sequence[str]) -> Values | None:
+def fetch_current_values(slug: str, names: Sequence[str]) -> Values | None:
     """Return the highest current value of an integration's metrics in each environment. None without a Prometheus.
 
     Raises NoAnswer.
     """
-    wanted = sorted({each for each in names if NAME.fullmatch(each)})
+    metric_names = sorted({name for name in names if NAME.fullmatch(name)})
     if not settings.PROMETHEUS_URL:
         return None
-    if not wanted:
+    if not metric_names:
         return {}
-    query = f'max by (__name__, environment) ({{__name__=~"{"|".join(wanted)}", {match_service_metrics(slug)}}})'
-    kept = f"prometheus-{hashlib.sha256(query.encode()).hexdigest()}"
+    query = f'max by (__name__, environment) ({{__name__=~"{"|".join(metric_names)}", {match_service_metrics(slug)}}})'
+    cache_key = f"prometheus-{hashlib.sha256(query.encode()).hexdigest()}"
     try:
-        if (text := cache.get(kept)) is not None:
-            return _read(text)
+        if (text := cache.get(cache_key)) is not None:
+            return _parse_values(text)
     except RedisError:
         log.warning("values of Prometheus are not cached: the cache does not respond")
-    text = _ask(query)
-    found = _read(text)
+    text = _run_query(query)
+    values = _parse_values(text)
     with suppress(RedisError):
-        cache.set(kept, text, KEPT_S)
-    return found
+        cache.set(cache_key, text, CACHE_SECONDS)
+    return values
 
 
-def _ask(query: str) -> str:
+def _run_query(query: str) -> str:
     url = f"{settings.PROMETHEUS_URL.rstrip('/')}/api/v1/query"
     headers: dict[bytes | str, bytes | str] = {"Content-Type": "application/x-www-form-urlencoded"}
     if settings.PROMETHEUS_TOKEN:
         headers["Authorization"] = f"Bearer {settings.PROMETHEUS_TOKEN}"
-    limits = dict.fromkeys(("connect", "read", "write", "pool"), TIMEOUT_S)
+    timeouts = dict.fromkeys(("connect", "read", "write", "pool"), TIMEOUT_S)
     body = urlencode({"query": query}).encode()
     try:
-        answer = httpcore.request("POST", url, headers=headers, content=body, extensions={"timeout": limits})
+        response = httpcore.request("POST", url, headers=headers, content=body, extensions={"timeout": timeouts})
     except (httpcore.UnsupportedProtocol, TypeError, ValueError):  # httpcore raises TypeError for other than ASCII
-        raise NoAnswer("PROMETHEUS_URL is not an address such as http://prometheus.example.com:9090.") from None
-    except (httpcore.NetworkError, httpcore.TimeoutException, httpcore.ProtocolError) as problem:
-        raise NoAnswer(f"Prometheus does not respond ({type(problem).__name__}).") from None
-    if answer.status != 200:
-        raise NoAnswer(f"Prometheus responded {answer.status}.")
-    return answer.content.decode(errors="replace")
+        raise PrometheusError("PROMETHEUS_URL is not an address such as http://prometheus.example.com:9090.") from None
+    except (httpcore.NetworkError, httpcore.TimeoutException, httpcore.ProtocolError) as error:
+        raise PrometheusError(f"Prometheus does not respond ({type(error).__name__}).") from None
+    if response.status != 200:
+        raise PrometheusError(f"Prometheus responded {response.status}.")
+    return response.content.decode(errors="replace")
 
 
-def _read(text: str) -> Values:
+def _parse_values(text: str) -> Values:
     try:
-        found: Values = {}
-        for each in json.loads(text)["data"]["result"]:
-            value = float(each["value"][1])
+        values: Values = {}
+        for series in json.loads(text)["data"]["result"]:
+            value = float(series["value"][1])
             if not math.isnan(value):
-                found[each["metric"]["__name__"], each["metric"].get("environment", "")] = value
+                values[series["metric"]["__name__"], series["metric"].get("environment", "")] = value
     except (ValueError, KeyError, TypeError, IndexError, AttributeError):
-        raise NoAnswer("Prometheus returned something else than values.") from None
-    return found
+        raise PrometheusError("Prometheus returned something else than values.") from None
+    return values

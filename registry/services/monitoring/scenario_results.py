@@ -13,7 +13,7 @@ from registry import permissions
 from registry.exporters import pact
 from registry.models import Integration, Person, ScenarioResult, System, Version
 from registry.services.audit import events
-from registry.services.text import Reading
+from registry.services.text import Validator
 
 Outcome = Literal["passed", "failed"]
 MAX_DETAIL_LENGTH = 500
@@ -34,28 +34,28 @@ class Reported:
 def report(integration: Integration, version: Version, results: Sequence[Reported], *, by: Person | System) -> None:
     """Store the results, each in place of the scenario's last one. If one is invalid, none is stored."""
     permissions.require_result_reporter(by, integration)
-    now, reading = timezone.now(), Reading()
-    titles = set(titles_of(version))
+    now, validator = timezone.now(), Validator()
+    titles = set(list_titles(version))
     rows: dict[str, ScenarioResult] = {}
-    for place, each in enumerate(results):
-        path, title = f"results.{place}", each.scenario.strip()
+    for index, scenario_report in enumerate(results):
+        path, title = f"results.{index}", scenario_report.scenario.strip()
         if title not in titles:
             message = f"names {title[:300]!r}, which is not a scenario of version {version}"
-            reading.refuse(f"{path}.scenario", message, "Use a title from section 6.3 of that version.")
+            validator.add_error(f"{path}.scenario", message, "Use a title from section 6.3 of that version.")
         elif title in rows:
-            reading.refuse(f"{path}.scenario", f"names {title!r} again", "Send one result for each scenario.")
+            validator.add_error(f"{path}.scenario", f"names {title!r} again", "Send one result for each scenario.")
         rows[title] = ScenarioResult(
             revision=version.revision,
             content_hash=version.content_hash,
             scenario=title,
-            outcome=each.outcome,
-            detail=_detail(reading, f"{path}.detail", each.detail),
-            url=_link(reading, f"{path}.url", each.url),
+            outcome=scenario_report.outcome,
+            detail=_validate_detail(validator, f"{path}.detail", scenario_report.detail),
+            url=_validate_link(validator, f"{path}.url", scenario_report.url),
             system=by if isinstance(by, System) else None,
             person=by if isinstance(by, Person) else None,
             reported_at=now,
         )
-    reading.done()
+    validator.done()
     # Rows are always written in the same order, to avoid deadlocks between two reports.
     ScenarioResult.objects.bulk_create(
         [rows[title] for title in sorted(rows)],
@@ -63,27 +63,29 @@ def report(integration: Integration, version: Version, results: Sequence[Reporte
         unique_fields=("revision", "content_hash", "scenario"),
         update_fields=("outcome", "detail", "url", "system", "person", "reported_at"),
     )
-    told = {
+    event_data = {
         "version": version.number,
         "content_hash": version.content_hash,
         "results": {title: row.outcome for title, row in rows.items()},
     }
     subject = f"integration/{integration.slug}"
-    events.record("scenario.reported", by=by, integration=integration, subject=subject, data=told)
+    events.record("scenario.reported", by=by, integration=integration, subject=subject, data=event_data)
 
 
-def titles_of(version: Version) -> list[str]:
+def list_titles(version: Version) -> list[str]:
     """Return the titles of the version's scenarios, each once, and then those of its Pact files."""
     record = version.record
     return list(
-        dict.fromkeys([*(each.title for each in record.testing.scenarios if each.title), *pact.list_titles(record)])
+        dict.fromkeys(
+            [*(scenario.title for scenario in record.testing.scenarios if scenario.title), *pact.list_titles(record)]
+        )
     )
 
 
-def last_results(version: Version) -> dict[str, ScenarioResult]:
+def load_last_results(version: Version) -> dict[str, ScenarioResult]:
     """Return the last result of each scenario by its title. Scenarios that were not checked are missing."""
-    found = ScenarioResult.objects.of_version(version).select_related("system", "person")
-    return {each.scenario: each for each in found}
+    rows = ScenarioResult.objects.of_version(version).select_related("system", "person")
+    return {row.scenario: row for row in rows}
 
 
 def prune(*, at: datetime | None = None) -> int:
@@ -92,12 +94,14 @@ def prune(*, at: datetime | None = None) -> int:
     return deleted
 
 
-def _detail(reading: Reading, path: str, text: str) -> str:
-    return reading.line(path, " ".join(text.split()), max_length=MAX_DETAIL_LENGTH, required=False)
+def _validate_detail(validator: Validator, path: str, text: str) -> str:
+    return validator.line(path, " ".join(text.split()), max_length=MAX_DETAIL_LENGTH, required=False)
 
 
-def _link(reading: Reading, path: str, text: str) -> str:
-    link = reading.line(path, text, max_length=2_000, required=False)
+def _validate_link(validator: Validator, path: str, text: str) -> str:
+    link = validator.line(path, text, max_length=2_000, required=False)
     if link and not _LINK.fullmatch(link):
-        reading.refuse(path, "is not an https URL", "Use the URL of the CI run, such as https://ci.example.com/run/7.")
+        validator.add_error(
+            path, "is not an https URL", "Use the URL of the CI run, such as https://ci.example.com/run/7."
+        )
     return link

@@ -13,7 +13,7 @@ from registry.models import Integration
 from registry.models.instances import LATENCY_BUCKETS_MS
 
 WINDOW = timedelta(days=30)
-HOURLY_FOR = timedelta(days=2)
+HOURLY_RETENTION = timedelta(days=2)
 """Of older snapshots, only the first of each day is kept."""
 
 
@@ -70,43 +70,49 @@ def take_snapshot(*, at: datetime | None = None) -> None:
     now = at or timezone.now()
     with connection.cursor() as cursor:
         cursor.execute(_SNAPSHOT, {"now": now})
-        cursor.execute(_PRUNE, {"oldest": now - WINDOW - timedelta(days=1), "hourly": now - HOURLY_FOR})
+        cursor.execute(_PRUNE, {"oldest": now - WINDOW - timedelta(days=1), "hourly": now - HOURLY_RETENTION})
 
 
-def by_environment(integration: Integration) -> dict[int, Performance]:
+def load_by_environment(integration: Integration) -> dict[int, Performance]:
     """Return the performance in each environment with reports, by its key."""
     now = timezone.now()
-    asked: dict[str, Any] = {"integration": integration.pk, "since": now - WINDOW, "hour_ago": now - timedelta(hours=1)}
+    params: dict[str, Any] = {
+        "integration": integration.pk,
+        "since": now - WINDOW,
+        "hour_ago": now - timedelta(hours=1),
+    }
     with connection.cursor() as cursor:
-        cursor.execute(_PERFORMANCE, asked)
+        cursor.execute(_PERFORMANCE, params)
         rows = cursor.fetchall()
-    found = {}
+    performances = {}
     for environment in {row[0] for row in rows}:
-        own = [row[1:] for row in rows if row[0] == environment]
-        calls, failures, rejected, latencies, earlier = zip(*own, strict=True)
-        counts = [_difference(now_, then) for now_, then in zip(latencies, earlier, strict=True)]
-        buckets = [sum(each) for each in zip(*filter(None, counts), strict=True)][: len(LATENCY_BUCKETS_MS) + 1]
-        found[environment] = Performance(
+        environment_rows = [row[1:] for row in rows if row[0] == environment]
+        calls, failures, rejected, latencies, earlier = zip(*environment_rows, strict=True)
+        counts = [_subtract_buckets(current, previous) for current, previous in zip(latencies, earlier, strict=True)]
+        buckets = [sum(bucket_counts) for bucket_counts in zip(*filter(None, counts), strict=True)][
+            : len(LATENCY_BUCKETS_MS) + 1
+        ]
+        performances[environment] = Performance(
             sum(calls) + sum(rejected), sum(failures) + sum(rejected),
-            percentile(buckets, 50), percentile(buckets, 99),
+            estimate_percentile(buckets, 50), estimate_percentile(buckets, 99),
         )  # fmt: skip
-    return found
+    return performances
 
 
-def percentile(buckets: list[int], percent: int) -> int | None:
+def estimate_percentile(buckets: list[int], percent: int) -> int | None:
     """Estimate a percentile as Prometheus does: calls are spread evenly within their bucket."""
     total = sum(buckets)
     if not total:
         return None
     rank, limits = total * percent / 100, (0, *LATENCY_BUCKETS_MS)
-    place = next(at for at, count in enumerate(accumulate(buckets)) if count >= rank)
-    if place == len(LATENCY_BUCKETS_MS):
+    bucket = next(index for index, count in enumerate(accumulate(buckets)) if count >= rank)
+    if bucket == len(LATENCY_BUCKETS_MS):
         return LATENCY_BUCKETS_MS[-1]
-    before = sum(buckets[:place])
-    return round(limits[place] + (limits[place + 1] - limits[place]) * (rank - before) / buckets[place])
+    faster_calls = sum(buckets[:bucket])
+    return round(limits[bucket] + (limits[bucket + 1] - limits[bucket]) * (rank - faster_calls) / buckets[bucket])
 
 
-def _difference(now: list[int], then: list[int]) -> list[int]:
-    if not then:
-        return now
-    return [more - less for more, less in zip(now, then, strict=True)]
+def _subtract_buckets(current: list[int], previous: list[int]) -> list[int]:
+    if not previous:
+        return current
+    return [new_count - old_count for new_count, old_count in zip(current, previous, strict=True)]

@@ -33,7 +33,7 @@ from registry.monitoring.synthetic_requests import (
 from registry.record import DesignRecord
 from registry.services import locks
 from registry.services.audit import events
-from registry.services.text import Reading
+from registry.services.text import Validator
 
 DAY, MONTH = timedelta(days=1), timedelta(days=30)
 _PATH = re.compile(r"/?[^\s<>\"`\\^{}|#]*")
@@ -41,7 +41,7 @@ _SECRET = re.compile(r"[A-Za-z0-9][A-Za-z0-9_.-]*")
 
 
 @dataclass(frozen=True, slots=True)
-class Possible:
+class CheckTarget:
     """A contract in one environment, with its check if it was ever started."""
 
     environment: Environment
@@ -73,29 +73,37 @@ def start(
 ) -> SyntheticCheck:
     """Start a check, or change its path and secret. Its first run is due at once."""
     permissions.require_check_keeper(by, integration)
-    held = locks.integration(integration.pk)
-    if held.in_force is None or held.state == Integration.State.RETIRED:
-        raise Conflict(f"{held.name} has no approved version in force.", "Checks follow the approved version.")
-    reading = Reading()
+    locked_integration = locks.lock_integration(integration.pk)
+    if locked_integration.in_force is None or locked_integration.state == Integration.State.RETIRED:
+        raise Conflict(
+            f"{locked_integration.name} has no approved version in force.", "Checks follow the approved version."
+        )
+    validator = Validator()
     path, secret = path.strip(), secret.strip()
     if not _PATH.fullmatch(path) or "//" in path.partition("?")[0] or len(path) > 2_000:
-        reading.refuse("path", "is not a path", "Write one such as /orders/ord_1, with values instead of braces.")
+        validator.add_error("path", "is not a path", "Write one such as /orders/ord_1, with values instead of braces.")
     if secret and (not _SECRET.fullmatch(secret) or len(secret) > 100):
-        reading.refuse("secret", "is not the name of a file", "Use letters, digits, dots, hyphens and underscores.")
-    reading.done()
+        validator.add_error(
+            "secret", "is not the name of a file", "Use letters, digits, dots, hyphens and underscores."
+        )
+    validator.done()
     try:
         build_synthetic_request(
-            held.in_force.record, contract, environment.slug, path, amqp_brokers().get(environment.pk, ())
+            locked_integration.in_force.record,
+            contract,
+            environment.slug,
+            path,
+            load_amqp_brokers().get(environment.pk, ()),
         )
-    except CannotCheck as why:
-        reading.refuse("path", str(why)[:1].lower() + str(why)[1:].rstrip("."), "Then start the check again.")
-        reading.done()
+    except CannotCheck as error:
+        validator.add_error("path", str(error)[:1].lower() + str(error)[1:].rstrip("."), "Then start the check again.")
+        validator.done()
     now = timezone.now()
-    started = {"path": path, "secret": secret, "started_by": by, "started_at": now, "due_at": now}
+    defaults = {"path": path, "secret": secret, "started_by": by, "started_at": now, "due_at": now}
     check, _ = SyntheticCheck.objects.update_or_create(
-        integration=held, environment=environment, contract=contract, defaults=started
+        integration=locked_integration, environment=environment, contract=contract, defaults=defaults
     )
-    tell("check.started", check, {"path": path, "secret": secret}, by=by)
+    record_event("check.started", check, {"path": path, "secret": secret}, by=by)
     return check
 
 
@@ -103,78 +111,87 @@ def start(
 def stop(check: SyntheticCheck, *, by: Person) -> None:
     """Stop a check. Its results are kept, and an outage ends."""
     permissions.require_check_keeper(by, check.integration)
-    locks.integration(check.integration_id)
-    held = SyntheticCheck.objects.select_for_update(of=("self",)).select_related("environment").get(pk=check.pk)
-    if held.due_at is None:
+    locks.lock_integration(check.integration_id)
+    locked_check = SyntheticCheck.objects.select_for_update(of=("self",)).select_related("environment").get(pk=check.pk)
+    if locked_check.due_at is None:
         return
-    held.due_at, held.outcome = None, ""
-    held.save(update_fields=("due_at", "outcome"))
-    SyntheticCheckOutage.objects.filter(synthetic_check=held, ended_at__isnull=True).update(ended_at=timezone.now())
-    tell("check.stopped", held, {}, by=by)
+    locked_check.due_at, locked_check.outcome = None, ""
+    locked_check.save(update_fields=("due_at", "outcome"))
+    SyntheticCheckOutage.objects.filter(synthetic_check=locked_check, ended_at__isnull=True).update(
+        ended_at=timezone.now()
+    )
+    record_event("check.stopped", locked_check, {}, by=by)
 
 
-def possible(integration: Integration, record: DesignRecord) -> list[Possible]:
+def list_targets(integration: Integration, record: DesignRecord) -> list[CheckTarget]:
     """Return each contract in each of its environments, with the results of its check."""
-    environments = {each.slug: each for each in Environment.objects.all()}
+    environments = {environment.slug: environment for environment in Environment.objects.all()}
     checks = {
-        (each.environment.slug, each.contract): each
-        for each in SyntheticCheck.objects.filter(integration=integration).select_related("environment", "started_by")
+        (check.environment.slug, check.contract): check
+        for check in SyntheticCheck.objects.filter(integration=integration).select_related("environment", "started_by")
     }
-    passed = _passed([each.pk for each in checks.values()])
-    brokers = amqp_brokers() if any(each.protocol == "amqp" for each in record.contracts) else {}
+    pass_rates = _load_pass_rates([check.pk for check in checks.values()])
+    brokers = load_amqp_brokers() if any(contract.protocol == "amqp" for contract in record.contracts) else {}
     # Show names instead of addresses, which not every reader may see.
-    brokers = {key: tuple((name, f"broker:{name}") for name, _ in here) for key, here in brokers.items()}
-    found = []
+    brokers = {
+        key: tuple((name, f"broker:{name}") for name, _ in environment_brokers)
+        for key, environment_brokers in brokers.items()
+    }
+    targets = []
     for contract in record.contracts:
         for slug in list_environments(contract, list(environments)):
-            place, name = environments[slug], contract.name or ""
+            environment, name = environments[slug], contract.name or ""
             check = checks.get((slug, name))
             path = check.path if check else find_default_path(contract)
-            request, why_not = None, ""
+            request, reason = None, ""
             try:
-                request = build_synthetic_request(record, name, slug, path, brokers.get(place.pk, ()))
-            except CannotCheck as why:
-                why_not = str(why)
-            day, month = passed.get(check.pk if check else 0, (None, None))
-            found.append(Possible(place, name, contract.protocol or "rest", path, request, why_not, check, day, month))
-    return found
+                request = build_synthetic_request(record, name, slug, path, brokers.get(environment.pk, ()))
+            except CannotCheck as error:
+                reason = str(error)
+            day, month = pass_rates.get(check.pk if check else 0, (None, None))
+            targets.append(
+                CheckTarget(environment, name, contract.protocol or "rest", path, request, reason, check, day, month)
+            )
+    return targets
 
 
-def find(integration: Integration, environment: str, contract: str) -> Possible | None:
+def find(integration: Integration, environment: str, contract: str) -> CheckTarget | None:
     """Return one contract of the version in force, in one environment."""
-    found = possible(integration, integration.in_force.record) if integration.in_force else []
-    return next((each for each in found if (each.environment.slug, each.contract) == (environment, contract)), None)
+    targets = list_targets(integration, integration.in_force.record) if integration.in_force else []
+    return next(
+        (target for target in targets if (target.environment.slug, target.contract) == (environment, contract)), None
+    )
 
 
-def amqp_brokers() -> dict[int, Brokers]:
+def load_amqp_brokers() -> dict[int, Brokers]:
     """Return the brokers that checks of AMQP contracts can use, by environment."""
-    found: dict[int, Brokers] = {}
-    for each in Broker.objects.filter(kind=Broker.Kind.RABBITMQ, is_active=True):
-        found[each.environment_id] = (*found.get(each.environment_id, ()), (each.slug, each.url))
-    return found
+    brokers: dict[int, Brokers] = {}
+    for broker in Broker.objects.filter(kind=Broker.Kind.RABBITMQ, is_active=True):
+        brokers[broker.environment_id] = (*brokers.get(broker.environment_id, ()), (broker.slug, broker.url))
+    return brokers
 
 
-def outages(integration: Integration, limit: int = 20) -> Iterable[SyntheticCheckOutage]:
+def list_outages(integration: Integration, limit: int = 20) -> Iterable[SyntheticCheckOutage]:
     """Return the last outages that the checks of an integration found, newest first."""
-    found = SyntheticCheckOutage.objects.filter(synthetic_check__integration=integration)
-    return found.select_related("synthetic_check__environment")[:limit]
+    outages = SyntheticCheckOutage.objects.filter(synthetic_check__integration=integration)
+    return outages.select_related("synthetic_check__environment")[:limit]
 
 
-def _passed(keys: list[int]) -> dict[int, tuple[float | None, float | None]]:
+def _load_pass_rates(keys: list[int]) -> dict[int, tuple[float | None, float | None]]:
     """Return the percentage of runs that passed in the last day and month, by check."""
     now = timezone.now()
     hours = SyntheticCheckHour.objects.filter(synthetic_check__in=keys, hour__gte=now - MONTH)
 
-    def percent(period: timedelta) -> Round:
+    def build_percent(period: timedelta) -> Round:
         within = Q(hour__gte=now - period)
         return Round(100.0 * Sum("passed", filter=within) / Sum(F("passed") + F("failed"), filter=within), 2)
 
-    summed = hours.values_list("synthetic_check").annotate(day=percent(DAY), month=percent(MONTH))
-    return {key: (day, month) for key, day, month in summed}
+    rows = hours.values_list("synthetic_check").annotate(day=build_percent(DAY), month=build_percent(MONTH))
+    return {key: (day, month) for key, day, month in rows}
 
 
-def tell(kind: str, check: SyntheticCheck, data: dict[str, str], *, by: Person | None) -> None:
+def record_event(kind: str, check: SyntheticCheck, data: dict[str, str], *, by: Person | None) -> None:
     """Record an event of a check."""
-    told = {"environment": check.environment.slug, "contract": check.contract, **data}
+    event_data = {"environment": check.environment.slug, "contract": check.contract, **data}
     subject = f"integration/{check.integration.slug}"
-    events.record(kind, by=by, integration=check.integration, subject=subject, data=told)
+    events.record(kind, by=by, integration=check.integration, subject=subject, data=event_data)

@@ -28,7 +28,7 @@ BATCH, THREADS = 100, 25
 MAX_RUN_S = 50.0
 """A task ends after this time, and the next one continues."""
 SECOND_TRY_AFTER_S = 2.0
-KEPT = timedelta(days=90)
+RETENTION = timedelta(days=90)
 GOLDEN_RATIO = 0.618034
 """Its multiples modulo 1 are spread evenly."""
 _COUNT = """
@@ -40,7 +40,7 @@ _COUNT = """
 
 
 @dataclass(frozen=True, slots=True)
-class Planned:
+class RunPlan:
     """What a check does, and when. `problem` says why it has no request."""
 
     trigger: str
@@ -50,67 +50,69 @@ class Planned:
 
 def run_due() -> int:
     """Run all checks that are due, and return how many."""
-    done, deadline = 0, time.monotonic() + MAX_RUN_S
+    run_count, deadline = 0, time.monotonic() + MAX_RUN_S
     with ThreadPoolExecutor(THREADS) as pool:
         while time.monotonic() < deadline and (claimed := _claim()):
-            for check, result in zip([check for check, _ in claimed], pool.map(_try, claimed), strict=True):
+            for check, result in zip([check for check, _ in claimed], pool.map(_run_with_retry, claimed), strict=True):
                 _store(check, result)
-            done += len(claimed)
-    return done
+            run_count += len(claimed)
+    return run_count
 
 
 def prune(*, at: datetime | None = None) -> None:
     """Delete results that are older than 90 days."""
-    before = (at or timezone.now()) - KEPT
+    before = (at or timezone.now()) - RETENTION
     SyntheticCheckHour.objects.filter(hour__lt=before).delete()
     SyntheticCheckOutage.objects.filter(ended_at__lt=before).delete()
 
 
-def _claim() -> list[tuple[SyntheticCheck, Planned]]:
+def _claim() -> list[tuple[SyntheticCheck, RunPlan]]:
     """Take the next checks, and schedule their next runs. If this process is killed, these runs are skipped."""
     now = timezone.now()
     with transaction.atomic():
         due = SyntheticCheck.objects.due(now).select_for_update(skip_locked=True, of=("self",)).order_by("due_at")
-        about = due.select_related("integration__in_force", "environment").defer("integration__in_force__document")
-        found = list(about[:BATCH])
-        brokers = synthetic_checks.amqp_brokers() if found else {}
-        claimed = [(check, _planned(check, brokers.get(check.environment_id, ()))) for check in found]
-        for check, planned in claimed:
-            check.due_at = compute_next_run(planned.trigger, now, check.pk * GOLDEN_RATIO % 1)
-        SyntheticCheck.objects.bulk_update(found, ("due_at",))
+        due_checks = due.select_related("integration__in_force", "environment").defer("integration__in_force__document")
+        checks = list(due_checks[:BATCH])
+        brokers = synthetic_checks.load_amqp_brokers() if checks else {}
+        claimed = [(check, _get_plan(check, brokers.get(check.environment_id, ()))) for check in checks]
+        for check, plan in claimed:
+            check.due_at = compute_next_run(plan.trigger, now, check.pk * GOLDEN_RATIO % 1)
+        SyntheticCheck.objects.bulk_update(checks, ("due_at",))
     return claimed
 
 
-def _planned(check: SyntheticCheck, brokers: Brokers) -> Planned:
+def _get_plan(check: SyntheticCheck, brokers: Brokers) -> RunPlan:
     revision = check.integration.in_force
     assert revision is not None
-    return _plan(revision.pk, revision.content_hash, check.environment.slug, check.contract, check.path, brokers)
+    return _build_plan(revision.pk, revision.content_hash, check.environment.slug, check.contract, check.path, brokers)
 
 
 @lru_cache(maxsize=10_000)
-def _plan(revision: int, content_hash: str, environment: str, contract: str, path: str, brokers: Brokers) -> Planned:
+def _build_plan(
+    revision: int, content_hash: str, environment: str, contract: str, path: str, brokers: Brokers
+) -> RunPlan:
     record = Revision.objects.get(pk=revision).record
     trigger = get_trigger(record, environment)
     try:
-        return Planned(trigger, build_synthetic_request(record, contract, environment, path, brokers))
-    except CannotCheck as why:
-        return Planned(trigger, None, str(why))
+        return RunPlan(trigger, build_synthetic_request(record, contract, environment, path, brokers))
+    except CannotCheck as error:
+        return RunPlan(trigger, None, str(error))
 
 
-def _try(claimed: tuple[SyntheticCheck, Planned]) -> Result:
+def _run_with_retry(claimed: tuple[SyntheticCheck, RunPlan]) -> Result:
     """Run a check, and once more if it fails, so that a single lost packet is no outage. Uses no database."""
-    check, planned = claimed
-    if planned.request is None:
-        return Result(0, planned.problem)
+    check, plan = claimed
+    if plan.request is None:
+        return Result(0, plan.problem)
     try:
         folder = Path(settings.CHECK_SECRETS) / check.integration.slug
         access = Access.read(tuple(settings.CHECK_NETWORKS), folder, check.secret)
-    except (OSError, ValueError) as problem:
-        return Result(0, f"The secret {check.secret} can't be read: {getattr(problem, 'strerror', 'it is not UTF-8')}.")
-    result = probes.run(planned.request, access)
+    except (OSError, ValueError) as error:
+        return Result(0, f"The secret {check.secret} can't be read: {getattr(error, 'strerror', 'it is not UTF-8')}.")
+    result = probes.run(plan.request, access)
     if result.problem:
         time.sleep(SECOND_TRY_AFTER_S)
-        result = probes.run(planned.request, access)
+        result = probes.run(plan.request, access)
     return result
 
 
@@ -118,20 +120,24 @@ def _try(claimed: tuple[SyntheticCheck, Planned]) -> Result:
 def _store(check: SyntheticCheck, result: Result) -> None:
     """Store a result. The first failure starts an outage, and the next success ends it."""
     now = timezone.now()
-    held = SyntheticCheck.objects.running().select_for_update(of=("self",)).filter(pk=check.pk).first()
-    if held is None:
+    locked_check = SyntheticCheck.objects.running().select_for_update(of=("self",)).filter(pk=check.pk).first()
+    if locked_check is None:
         return
-    before, failed = held.outcome, bool(result.problem)
-    held.outcome = held.Outcome.FAILED if failed else held.Outcome.PASSED
-    held.detail, held.duration_ms, held.checked_at = result.problem[:500], result.duration_ms, now
-    held.save(update_fields=("outcome", "detail", "duration_ms", "checked_at"))
-    _count(held.pk, result, now.replace(minute=0, second=0, microsecond=0))
-    if failed and before != held.Outcome.FAILED:
-        SyntheticCheckOutage.objects.create(synthetic_check=held, started_at=now, detail=held.detail)
-        synthetic_checks.tell("check.failed", check, {"detail": held.detail}, by=None)
-    elif not failed and before == held.Outcome.FAILED:
-        SyntheticCheckOutage.objects.filter(synthetic_check=held, ended_at__isnull=True).update(ended_at=now)
-        synthetic_checks.tell("check.recovered", check, {}, by=None)
+    before, has_failed = locked_check.outcome, bool(result.problem)
+    locked_check.outcome = locked_check.Outcome.FAILED if has_failed else locked_check.Outcome.PASSED
+    locked_check.detail, locked_check.duration_ms, locked_check.checked_at = (
+        result.problem[:500],
+        result.duration_ms,
+        now,
+    )
+    locked_check.save(update_fields=("outcome", "detail", "duration_ms", "checked_at"))
+    _count(locked_check.pk, result, now.replace(minute=0, second=0, microsecond=0))
+    if has_failed and before != locked_check.Outcome.FAILED:
+        SyntheticCheckOutage.objects.create(synthetic_check=locked_check, started_at=now, detail=locked_check.detail)
+        synthetic_checks.record_event("check.failed", check, {"detail": locked_check.detail}, by=None)
+    elif not has_failed and before == locked_check.Outcome.FAILED:
+        SyntheticCheckOutage.objects.filter(synthetic_check=locked_check, ended_at__isnull=True).update(ended_at=now)
+        synthetic_checks.record_event("check.recovered", check, {}, by=None)
 
 
 def _count(key: int, result: Result, hour: datetime) -> None:

@@ -11,7 +11,7 @@ from registry.models import Alert, Environment, Integration, RedriveJob, Release
 
 
 @dataclass(frozen=True, slots=True)
-class Moment:
+class TimelineEntry:
     """Something that happened. `row` is the release, alert, outage or redrive."""
 
     at: datetime
@@ -20,14 +20,14 @@ class Moment:
     row: Any
 
 
-def latest(
+def list_latest(
     integration: Integration | int,
     *,
     environment: Environment | None = None,
     since: datetime | None = None,
     until: datetime | None = None,
     limit: int = 20,
-) -> list[Moment]:
+) -> list[TimelineEntry]:
     """Return the last moments, newest first, with one query for each kind."""
     releases = Release.objects.filter(integration=integration).with_actor()
     releases = releases.select_related("revision", "released_by", "environment", "rollout__revision")
@@ -35,7 +35,7 @@ def latest(
     outages = SyntheticCheckOutage.objects.filter(synthetic_check__integration=integration)
     alerts = Alert.objects.filter(integration=integration).select_related("environment")
     redrives = RedriveJob.objects.filter(source__integration=integration, started_at__isnull=False)
-    found: tuple[tuple[str, str, str, Any], ...] = (
+    queries: tuple[tuple[str, str, str, Any], ...] = (
         ("release", "released_at", "environment", releases),
         ("alert", "started_at", "environment", alerts),
         (
@@ -52,11 +52,17 @@ def latest(
         ),
     )
 
-    def moments(kind: str, time: str, place: str, rows: Any) -> Iterator[Moment]:
-        wanted: dict[str, Any] = {f"{time}__gt": since, f"{time}__lte": until, place: environment}
-        rows = rows.filter(**{name: value for name, value in wanted.items() if value is not None})
-        for row in rows.order_by(f"-{time}", "-pk")[:limit]:
-            yield Moment(getattr(row, time), kind, attrgetter(place.replace("__", "."))(row), row)
+    def iter_entries(kind: str, time_field: str, environment_field: str, rows: Any) -> Iterator[TimelineEntry]:
+        filters: dict[str, Any] = {
+            f"{time_field}__gt": since,
+            f"{time_field}__lte": until,
+            environment_field: environment,
+        }
+        rows = rows.filter(**{name: value for name, value in filters.items() if value is not None})
+        for row in rows.order_by(f"-{time_field}", "-pk")[:limit]:
+            yield TimelineEntry(
+                getattr(row, time_field), kind, attrgetter(environment_field.replace("__", "."))(row), row
+            )
 
-    merged = heapq.merge(*(moments(*each) for each in found), key=lambda each: each.at, reverse=True)
-    return [moment for moment, _ in zip(merged, range(limit), strict=False)]
+    merged = heapq.merge(*(iter_entries(*query) for query in queries), key=lambda entry: entry.at, reverse=True)
+    return [entry for entry, _ in zip(merged, range(limit), strict=False)]

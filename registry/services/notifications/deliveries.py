@@ -23,10 +23,10 @@ HEADERS = {"Content-Type": "application/cloudevents+json; charset=utf-8", "User-
 MAX_ATTEMPTS = 14
 """With delays that double up to six hours, this covers about a day and a half."""
 MAX_WAIT = timedelta(hours=6)
-MAX_ASKED_FOR = timedelta(days=1)
+MAX_REQUESTED_DELAY = timedelta(days=1)
 """The maximum delay a receiver can request."""
-GONE = 410
-KEPT_FOR = timedelta(days=30)
+HTTP_GONE = 410
+RETENTION = timedelta(days=30)
 
 
 def deliver(*, limit: int = 200) -> int:
@@ -42,13 +42,13 @@ def deliver(*, limit: int = 200) -> int:
 
 def prune(*, limit: int = 10_000) -> int:
     """Delete deliveries that ended long ago, the oldest first."""
-    ended = Delivery.objects.exclude(state=Delivery.State.WAITING).filter(created_at__lt=timezone.now() - KEPT_FOR)
+    ended = Delivery.objects.exclude(state=Delivery.State.WAITING).filter(created_at__lt=timezone.now() - RETENTION)
     keys = list(ended.order_by("id").values_list("pk", flat=True)[:limit])
     Delivery.objects.filter(pk__in=keys).delete()
     return len(keys)
 
 
-def signed_headers(secret: str, event_id: str, body: bytes, at: datetime, *more_secrets: str) -> dict[str, str]:
+def build_signed_headers(secret: str, event_id: str, body: bytes, at: datetime, *more_secrets: str) -> dict[str, str]:
     """Return the headers of the Standard Webhooks specification: the id, the time in seconds since 1970, and for each
     secret an HMAC-SHA256 of "id.time.body".
     """
@@ -57,27 +57,29 @@ def signed_headers(secret: str, event_id: str, body: bytes, at: datetime, *more_
     return {
         "Webhook-Id": event_id,
         "Webhook-Timestamp": seconds,
-        "Webhook-Signature": " ".join(f"v1,{_mac(each, signed)}" for each in (secret, *more_secrets)),
+        "Webhook-Signature": " ".join(
+            f"v1,{_compute_mac(signing_secret, signed)}" for signing_secret in (secret, *more_secrets)
+        ),
     }
 
 
-def _mac(secret: str, signed: bytes) -> str:
+def _compute_mac(secret: str, content: bytes) -> str:
     key = base64.b64decode(secret.removeprefix("whsec_"))
-    return base64.b64encode(hmac.new(key, signed, hashlib.sha256).digest()).decode()
+    return base64.b64encode(hmac.new(key, content, hashlib.sha256).digest()).decode()
 
 
-def secret_of(webhook: Webhook) -> str:
+def decrypt_secret(webhook: Webhook) -> str:
     """Decrypt the secret. Raises Conflict if SECRET_KEY has changed."""
-    return _unsealed(webhook.sealed_secret)
+    return _decrypt(webhook.sealed_secret)
 
 
-def _replaced_secrets(webhook: Webhook, at: datetime) -> list[str]:
+def _list_replaced_secrets(webhook: Webhook, at: datetime) -> list[str]:
     """Return the previous secret while receivers may still use it."""
     is_valid = webhook.replaced_secret and webhook.replaced_until and at < webhook.replaced_until
-    return [_unsealed(webhook.replaced_secret)] if is_valid else []
+    return [_decrypt(webhook.replaced_secret)] if is_valid else []
 
 
-def _unsealed(sealed: str) -> str:
+def _decrypt(sealed: str) -> str:
     try:
         return box(WEBHOOKS).decrypt(sealed.encode()).decode()
     except InvalidToken:
@@ -89,26 +91,26 @@ def _deliver_next() -> bool | None:
     """Send the next delivery. Return whether it succeeded, or None if none is due."""
     now = timezone.now()
     due = Delivery.objects.filter(state=Delivery.State.WAITING, next_attempt_at__lte=now, webhook__is_active=True)
-    held = due.select_for_update(skip_locked=True, of=("self",)).order_by("next_attempt_at", "id").first()
-    if held is None:
+    delivery = due.select_for_update(skip_locked=True, of=("self",)).order_by("next_attempt_at", "id").first()
+    if delivery is None:
         return None
-    webhook = Webhook.objects.get(pk=held.webhook_id)
+    webhook = Webhook.objects.get(pk=delivery.webhook_id)
     started = time.monotonic()
-    status, error, asked_for = _attempt(webhook, held)
+    status, error, requested_delay = _attempt(webhook, delivery)
     spent_ms = round((time.monotonic() - started) * 1_000)
-    held.attempts += 1
-    DeliveryAttempt.objects.create(delivery=held, at=now, status=status, duration_ms=spent_ms, error=error)
+    delivery.attempts += 1
+    DeliveryAttempt.objects.create(delivery=delivery, at=now, status=status, duration_ms=spent_ms, error=error)
     if not error:
-        held.state, held.delivered_at = Delivery.State.DELIVERED, timezone.now()
-    elif status == GONE:
-        held.state = Delivery.State.GIVEN_UP
+        delivery.state, delivery.delivered_at = Delivery.State.DELIVERED, timezone.now()
+    elif status == HTTP_GONE:
+        delivery.state = Delivery.State.GIVEN_UP
         _switch_off(webhook)
-    elif held.attempts >= MAX_ATTEMPTS:
-        held.state = Delivery.State.GIVEN_UP
+    elif delivery.attempts >= MAX_ATTEMPTS:
+        delivery.state = Delivery.State.GIVEN_UP
     else:
-        held.next_attempt_at = timezone.now() + max(_wait(held.attempts), asked_for)
-        _postpone_others(held)
-    held.save()
+        delivery.next_attempt_at = timezone.now() + max(_compute_backoff(delivery.attempts), requested_delay)
+        _postpone_others(delivery)
+    delivery.save()
     return not error
 
 
@@ -116,48 +118,57 @@ def _switch_off(webhook: Webhook) -> None:
     """Disable a webhook whose receiver answered that it is permanently gone."""
     webhook.is_active = False
     webhook.save(update_fields=("is_active",))
-    changed = {"before": {"is_active": True}, "after": {"is_active": False}, "why": "Its receiver answered 410 Gone."}
-    events.record("webhook.changed", by=None, subject=f"webhook/{webhook.pk}", data=changed)
-    notices.webhook_gone(webhook)
+    event_data = {
+        "before": {"is_active": True},
+        "after": {"is_active": False},
+        "why": "Its receiver answered 410 Gone.",
+    }
+    events.record("webhook.changed", by=None, subject=f"webhook/{webhook.pk}", data=event_data)
+    notices.notify_webhook_disabled(webhook)
 
 
 def _attempt(webhook: Webhook, delivery: Delivery) -> tuple[int | None, str, timedelta]:
     """Send a delivery. Return the response status, the error ("" for none), and the delay the receiver requested."""
-    body, now, at_once = delivery.body.encode(), timezone.now(), timedelta()
+    body, now, no_delay = delivery.body.encode(), timezone.now(), timedelta()
     try:
         if webhook.is_chat:
-            url, headers = _unsealed(webhook.sealed_url), {"Content-Type": "application/json; charset=utf-8"}
+            url, headers = _decrypt(webhook.sealed_url), {"Content-Type": "application/json; charset=utf-8"}
         else:
-            older = _replaced_secrets(webhook, now)
-            url, headers = webhook.url, signed_headers(secret_of(webhook), delivery.event_id, body, now, *older)
-        answer = outgoing_http.post(url, body, HEADERS | headers, allowed=settings.WEBHOOK_NETWORKS)
-    except outgoing_http.Refused as refused:
-        return None, f"Not connected: {refused}"[:500], at_once
-    except outgoing_http.Failed as failed:
-        return None, str(failed)[:500], at_once
-    except Conflict as unsealed:
-        return None, unsealed.message, at_once
-    if 200 <= answer.status < 300:
-        return answer.status, "", at_once
-    said = answer.body.decode("utf-8", "replace").replace("\x00", "").strip()[:200]
-    asked_for = min(retry_after.read(answer.retry_after, now), MAX_ASKED_FOR)
-    return answer.status, f"Answered {answer.status}. {said}".strip(), asked_for
+            old_secrets = _list_replaced_secrets(webhook, now)
+            url, headers = (
+                webhook.url,
+                build_signed_headers(decrypt_secret(webhook), delivery.event_id, body, now, *old_secrets),
+            )
+        response = outgoing_http.post(url, body, HEADERS | headers, allowed=settings.WEBHOOK_NETWORKS)
+    except outgoing_http.Refused as error:
+        return None, f"Not connected: {error}"[:500], no_delay
+    except outgoing_http.Failed as request_error:
+        return None, str(request_error)[:500], no_delay
+    except Conflict as secret_error:
+        return None, secret_error.message, no_delay
+    if 200 <= response.status < 300:
+        return response.status, "", no_delay
+    excerpt = response.body.decode("utf-8", "replace").replace("\x00", "").strip()[:200]
+    requested_delay = min(retry_after.read(response.retry_after, now), MAX_REQUESTED_DELAY)
+    return response.status, f"Answered {response.status}. {excerpt}".strip(), requested_delay
 
 
-def _postpone_others(failed: Delivery) -> None:
+def _postpone_others(failed_delivery: Delivery) -> None:
     """Postpone all other deliveries to the same address, so that an unresponsive receiver doesn't block the queue."""
     others = list(
         Delivery.objects.filter(
-            webhook=failed.webhook_id, state=Delivery.State.WAITING, next_attempt_at__lt=failed.next_attempt_at
+            webhook=failed_delivery.webhook_id,
+            state=Delivery.State.WAITING,
+            next_attempt_at__lt=failed_delivery.next_attempt_at,
         )
-        .exclude(pk=failed.pk)
+        .exclude(pk=failed_delivery.pk)
         .select_for_update(skip_locked=True)
         .values_list("pk", flat=True)
     )
-    Delivery.objects.filter(pk__in=others).update(next_attempt_at=failed.next_attempt_at)
+    Delivery.objects.filter(pk__in=others).update(next_attempt_at=failed_delivery.next_attempt_at)
 
 
-def _wait(attempts: int) -> timedelta:
+def _compute_backoff(attempts: int) -> timedelta:
     """Return the delay before the next attempt. It doubles each time, with up to 10% random jitter."""
-    usual = min(timedelta(seconds=5 * 2 ** min(attempts, 16)), MAX_WAIT)
-    return usual * random.uniform(1, 1.1)  # noqa: S311 - no secret
+    base_delay = min(timedelta(seconds=5 * 2 ** min(attempts, 16)), MAX_WAIT)
+    return base_delay * random.uniform(1, 1.1)  # noqa: S311 - no secret

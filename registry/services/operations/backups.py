@@ -22,23 +22,23 @@ KIND, DUMP = "backup", "pg-database.dump"
 
 def write(folder: Path) -> dict[str, Any]:
     """Back up one consistent state of the database while it is in use. Return the manifest."""
-    with folders.new(folder), transaction.atomic(durable=True), connection.cursor() as cursor:
+    with folders.create(folder), transaction.atomic(durable=True), connection.cursor() as cursor:
         cursor.execute("SET TRANSACTION ISOLATION LEVEL REPEATABLE READ, READ ONLY")
         cursor.execute("SET LOCAL idle_in_transaction_session_timeout = 0")
         cursor.execute("SELECT pg_export_snapshot()")
         [(snapshot,)] = cursor.fetchall()
-        applied = sorted(MigrationRecorder(connection).applied_migrations())
-        if not applied:
+        migrations = sorted(MigrationRecorder(connection).applied_migrations())
+        if not migrations:
             raise Conflict("This database has no registry.", "Check DATABASE_URL.")
         _run("pg_dump", "--format=custom", f"--snapshot={snapshot}", f"--file={folder / DUMP}")
-        facts = {"secret_key": _secret_key_id(), "migrations": applied, "rows": _rows()}
-        return folders.seal(folder / DUMP, KIND, facts)
+        facts = {"secret_key": _compute_secret_key_id(), "migrations": migrations, "rows": _count_rows()}
+        return folders.write_manifest(folder / DUMP, KIND, facts)
 
 
 def restore(folder: Path) -> dict[str, Any]:
     """Restore a backup into the empty database, completely or not at all. Return the manifest."""
-    manifest = folders.checked(folder / DUMP, KIND)
-    if manifest["secret_key"] != _secret_key_id():
+    manifest = folders.verify(folder / DUMP, KIND)
+    if manifest["secret_key"] != _compute_secret_key_id():
         raise Conflict(
             "The backup was made with another SECRET_KEY.", "Set that key: it decrypts messages and secrets."
         )
@@ -47,17 +47,17 @@ def restore(folder: Path) -> dict[str, Any]:
     if connection.introspection.table_names():
         name = connection.settings_dict["NAME"]
         raise Conflict(f"The database {name} is not empty.", "Create a new database, and name it in DATABASE_URL.")
-    portable = ("--no-owner", "--no-privileges", "--no-comments")
-    _run("pg_restore", "--single-transaction", *portable, str((folder / DUMP).resolve()))
-    found = _rows()
-    if differing := [table for table, count in manifest["rows"].items() if found.get(table) != count]:
+    portable_flags = ("--no-owner", "--no-privileges", "--no-comments")
+    _run("pg_restore", "--single-transaction", *portable_flags, str((folder / DUMP).resolve()))
+    row_counts = _count_rows()
+    if differing := [table for table, count in manifest["rows"].items() if row_counts.get(table) != count]:
         raise Conflict(f"Rows are missing in {', '.join(differing)}.", "Drop this database, and use another backup.")
     with connection.cursor() as cursor:
         cursor.execute("ANALYZE")
     return manifest
 
 
-def _rows() -> dict[str, int]:
+def _count_rows() -> dict[str, int]:
     counts = {}
     with connection.cursor() as cursor:
         for table in connection.introspection.table_names():
@@ -66,7 +66,7 @@ def _rows() -> dict[str, int]:
     return counts
 
 
-def _secret_key_id() -> str:
+def _compute_secret_key_id() -> str:
     return salted_hmac(KIND, "", algorithm="sha256").hexdigest()[:16]
 
 
@@ -74,11 +74,11 @@ def _run(tool: str, *arguments: str) -> None:
     program = shutil.which(tool, path=settings.PG_BIN or None)
     if program is None:
         raise Conflict(f"{tool} was not found.", "Install PostgreSQL's client programs, or set PG_BIN to their folder.")
-    known = {each.keyword.decode() for each in pq.Conninfo.get_defaults()}
-    where = {name: value for name, value in connection.get_connection_params().items() if name in known}
+    keywords = {option.keyword.decode() for option in pq.Conninfo.get_defaults()}
+    connection_params = {name: value for name, value in connection.get_connection_params().items() if name in keywords}
     # Other users of the machine can read a command line.
-    secret = {"PGPASSWORD": where.pop("password")} if "password" in where else {}
-    command = [program, "--no-password", f"--dbname={make_conninfo(**where)}", *arguments]
-    done = subprocess.run(command, env=os.environ | secret, capture_output=True, text=True, check=False)
-    if done.returncode:
-        raise Conflict(f"{tool} failed: {done.stderr.strip()[-2_000:]}", "")
+    secret = {"PGPASSWORD": connection_params.pop("password")} if "password" in connection_params else {}
+    command = [program, "--no-password", f"--dbname={make_conninfo(**connection_params)}", *arguments]
+    process = subprocess.run(command, env=os.environ | secret, capture_output=True, text=True, check=False)
+    if process.returncode:
+        raise Conflict(f"{tool} failed: {process.stderr.strip()[-2_000:]}", "")

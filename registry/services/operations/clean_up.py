@@ -9,7 +9,7 @@ from django.utils import timezone
 
 from registry.models import Notice, SignIn
 
-MAIL_FILES_KEPT = timedelta(days=30)
+MAIL_FILE_RETENTION = timedelta(days=30)
 MAX_NOTICES_AT_ONCE = 100_000
 
 
@@ -21,5 +21,5 @@ def prune(*, at: datetime | None = None) -> None:
     oldest = Notice.objects.order_by("pk").values("pk")[:MAX_NOTICES_AT_ONCE]
     Notice.objects.filter(pk__in=oldest, at__lt=now - timedelta(days=settings.NOTICE_RETENTION_DAYS)).delete()
     for file in Path(settings.STATE_DIR, "mail").glob("*.log"):
-        if file.stat().st_mtime < (now - MAIL_FILES_KEPT).timestamp():
+        if file.stat().st_mtime < (now - MAIL_FILE_RETENTION).timestamp():
             file.unlink(missing_ok=True)

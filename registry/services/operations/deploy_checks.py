@@ -13,7 +13,7 @@ MAP_PACKAGES = "libx11-6 libxext6 libxrender1 libglib2.0-0t64 libexpat1"
 """The packages of Debian 13 with the libraries that Graphviz loads from the system."""
 
 
-def production_settings(**_: Any) -> list[checks.CheckMessage]:
+def check_production_settings(**_: Any) -> list[checks.CheckMessage]:
     problems = (
         (not settings.PUBLIC_URL, "Links in e-mails and alerts have no address.", "PUBLIC_URL"),
         ("filebased" in settings.EMAIL_BACKEND, "E-mails are written to files, and nobody receives them.", "EMAIL_URL"),

@@ -18,12 +18,12 @@ MANIFEST, SIGNATURE = "manifest.json", "manifest.signature.json"
 
 
 @contextmanager
-def new(folder: Path) -> Iterator[None]:
+def create(folder: Path) -> Iterator[None]:
     """Create a folder that only its owner can read, and remove it if it isn't completed."""
     try:
         folder.mkdir(mode=0o700, parents=True)
-    except OSError as problem:
-        raise Conflict(f"{folder} can't be created: {problem.strerror}.", "Name a new folder.") from None
+    except OSError as error:
+        raise Conflict(f"{folder} can't be created: {error.strerror}.", "Name a new folder.") from None
     try:
         yield
     except BaseException:
@@ -31,15 +31,15 @@ def new(folder: Path) -> Iterator[None]:
         raise
 
 
-def seal(file: Path, kind: str, facts: dict[str, Any]) -> dict[str, Any]:
+def write_manifest(file: Path, kind: str, facts: dict[str, Any]) -> dict[str, Any]:
     """Write the manifest beside a file, and wait until everything is on the disk."""
-    manifest = {"type": kind, "made_at": timezone.now().isoformat(), "sha256": _sha256(file), **facts}
+    manifest = {"type": kind, "made_at": timezone.now().isoformat(), "sha256": _hash_file(file), **facts}
     content = json.dumps(manifest, indent=1).encode()
-    signed, folder = signing.sign(content), file.parent
+    signature, folder = signing.sign(content), file.parent
     (folder / MANIFEST).write_bytes(content)
-    (folder / SIGNATURE).write_text(json.dumps({"key_id": signed.key_id, "signature": signed.signature}), "ascii")
-    for each in (*folder.iterdir(), folder, folder.parent):
-        descriptor = os.open(each, os.O_RDONLY)
+    (folder / SIGNATURE).write_text(json.dumps({"key_id": signature.key_id, "signature": signature.signature}), "ascii")
+    for path in (*folder.iterdir(), folder, folder.parent):
+        descriptor = os.open(path, os.O_RDONLY)
         try:
             os.fsync(descriptor)
         finally:
@@ -47,24 +47,24 @@ def seal(file: Path, kind: str, facts: dict[str, Any]) -> dict[str, Any]:
     return manifest
 
 
-def checked(file: Path, kind: str) -> dict[str, Any]:
+def verify(file: Path, kind: str) -> dict[str, Any]:
     """Return the manifest of a file, if this registry signed it and the file is unchanged."""
     folder = file.parent
     try:
-        content, signed = (folder / MANIFEST).read_bytes(), json.loads((folder / SIGNATURE).read_bytes())
+        content, signature = (folder / MANIFEST).read_bytes(), json.loads((folder / SIGNATURE).read_bytes())
         manifest: dict[str, Any] = json.loads(content)
-        is_known, is_signed = signed["key_id"] in signing.public_keys(), signing.verify(content, **signed)
-        is_same = (manifest["type"], manifest["sha256"]) == (kind, _sha256(file))
-    except (OSError, ValueError, KeyError, TypeError) as problem:
-        raise Conflict(f"{folder} is not a complete {kind}: {problem}.", "Check the name of the folder.") from None
+        is_known, is_signed = signature["key_id"] in signing.public_keys(), signing.verify(content, **signature)
+        is_same = (manifest["type"], manifest["sha256"]) == (kind, _hash_file(file))
+    except (OSError, ValueError, KeyError, TypeError) as error:
+        raise Conflict(f"{folder} is not a complete {kind}: {error}.", "Check the name of the folder.") from None
     if not is_known:
         fix = "Set the SIGNING_KEY of that time, or add its public key to RETIRED_PUBLIC_KEYS."
-        raise Conflict(f"{folder} was signed with the unknown key {signed['key_id']}.", fix)
+        raise Conflict(f"{folder} was signed with the unknown key {signature['key_id']}.", fix)
     if not (is_signed and is_same):
         raise Conflict(f"{file if is_signed else folder / MANIFEST} is damaged or was changed.", "Use another copy.")
     return manifest
 
 
-def _sha256(file: Path) -> str:
+def _hash_file(file: Path) -> str:
     with file.open("rb") as content:
         return hashlib.file_digest(content, "sha256").hexdigest()

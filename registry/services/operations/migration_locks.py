@@ -18,8 +18,8 @@ TIMEOUT = "500ms"
 QUICK_TIMEOUT, QUICK_TRIES, PAUSE_S = "150ms", 20, 0.15
 
 
-def is_busy(problem: OperationalError) -> bool:
-    return isinstance(problem.__cause__, LockNotAvailable | DeadlockDetected)
+def is_busy(error: OperationalError) -> bool:
+    return isinstance(error.__cause__, LockNotAvailable | DeadlockDetected)
 
 
 class Locks:
@@ -27,22 +27,22 @@ class Locks:
 
     def __init__(self) -> None:
         self.transaction: object = None
-        self.named: set[str] = set()
+        self.seen_words: set[str] = set()
         self.wanted: list[str] = []
 
     def __call__(self, execute: Callable[..., Any], statement: Any, *rest: Any) -> Any:
         if connection.atomic_blocks and connection.atomic_blocks[0] is not self.transaction:
             tables, self.wanted = self.wanted, []
-            self.transaction, self.named = connection.atomic_blocks[0], set(tables)
+            self.transaction, self.seen_words = connection.atomic_blocks[0], set(tables)
             _lock_together(tables)
-        self.named.update(re.findall(r"\w+", str(statement)))
+        self.seen_words.update(re.findall(r"\w+", str(statement)))
         return execute(statement, *rest)
 
-    def prepare_retry(self, problem: OperationalError) -> None:
+    def prepare_retry(self, error: OperationalError) -> None:
         # Django leaves a migration's transaction open if one of its deferred statements fails.
         while connection.atomic_blocks:
-            connection.atomic_blocks[-1].__exit__(type(problem), problem, None)
-        self.wanted = sorted(self.named.intersection(connection.introspection.table_names()))
+            connection.atomic_blocks[-1].__exit__(type(error), error, None)
+        self.wanted = sorted(self.seen_words.intersection(connection.introspection.table_names()))
 
 
 def _lock_together(tables: list[str]) -> None:
@@ -54,8 +54,8 @@ def _lock_together(tables: list[str]) -> None:
                     cursor.execute(sql.SQL("LOCK TABLE {}").format(sql.Identifier(table)))
                 cursor.execute("SELECT set_config('lock_timeout', %s, true)", [TIMEOUT])
             return
-        except OperationalError as problem:
-            if not is_busy(problem):
+        except OperationalError as error:
+            if not is_busy(error):
                 raise
-        tables = [table, *(each for each in tables if each != table)]  # Wait for the busy one while holding nothing.
+        tables = [table, *(other for other in tables if other != table)]  # Wait for the busy one while holding nothing.
         time.sleep(PAUSE_S)

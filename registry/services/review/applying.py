@@ -16,17 +16,17 @@ from registry.services.review import submitting
 
 
 @transaction.atomic
-def apply(request: plans.Request, *, states: Mapping[str, str], change_note: str, by: Person) -> list[plans.Step]:
+def apply(request: plans.PlanRequest, *, states: Mapping[str, str], change_note: str, by: Person) -> list[plans.Step]:
     """`states` are those of an earlier plan by path. If one has changed since, nothing is saved."""
     permissions.require_importer(by)
-    named = Integration.objects.filter(slug__in=[get_stem(each) for each in request.files])
-    for key in named.order_by("pk").values_list("pk", flat=True):
-        locks.integration(key)
-    steps = plans.plan(request, by=by)
+    existing = Integration.objects.filter(slug__in=[get_stem(path) for path in request.files])
+    for key in existing.order_by("pk").values_list("pk", flat=True):
+        locks.lock_integration(key)
+    steps = plans.build_plan(request, by=by)
     for step in steps:
         if states.get(step.path, step.state) != step.state:
             raise Conflict(f"{step.slug} has changed since the plan was made.", "Make a new plan.")
-    if obstacles := [Problem(step.path, each) for step in steps for each in step.obstacles]:
+    if obstacles := [Problem(step.path, obstacle) for step in steps for obstacle in step.obstacles]:
         raise Invalid(obstacles)
     # Rules compare integrations with each other, so all are saved before the first is submitted.
     drafts = [(step, _save(step, request.files[step.path], by=by)) for step in steps]
@@ -36,9 +36,9 @@ def apply(request: plans.Request, *, states: Mapping[str, str], change_note: str
                 submitting.submit(
                     draft, by=by, if_match=draft.etag, change_note=change_note, justifications=step.justifications
                 )
-            except Invalid as refused:
+            except Invalid as error:
                 raise Invalid(
-                    [Problem(step.path, f"{each.path} {each.message}", each.fix) for each in refused.problems]
+                    [Problem(step.path, f"{problem.path} {problem.message}", problem.fix) for problem in error.problems]
                 ) from None
     return steps
 
@@ -46,12 +46,12 @@ def apply(request: plans.Request, *, states: Mapping[str, str], change_note: str
 def _save(step: plans.Step, text: str, *, by: Person) -> Revision:
     assert step.file is not None
     document = documents.dump(step.file.record)
-    source = uploads.Source(step.path, uploads.digest(text.encode()), plans.FORMAT)
+    source = uploads.Source(step.path, uploads.compute_digest(text.encode()), plans.FORMAT)
     if step.current is None:
         name = step.file.name or step.slug.replace("-", " ").capitalize()
-        made = integrations.create(name=name, slug=step.slug, document=document, by=by, source=source)
-        assert made.current is not None
-        return made.current
+        integration = integrations.create(name=name, slug=step.slug, document=document, by=by, source=source)
+        assert integration.current is not None
+        return integration.current
     if step.action == "none":
         return step.current
     draft = revisions.start_draft(step.current.integration, by=by) if step.action == "start_draft" else step.current

@@ -10,12 +10,12 @@ from registry import permissions
 from registry.diff import compare
 from registry.importers import updates
 from registry.models import ApprovalRule, Description, Person, Revision, Role
-from registry.models.reviews import all_five
+from registry.models.reviews import build_default_requirement
 from registry.record import SECTIONS
 from registry.record.overview import Criticality, IntegrationType, Overview
 from registry.services.audit import events
 from registry.services.review import signing_teams
-from registry.services.text import Reading
+from registry.services.text import Validator
 
 MAX_SIGNATURES = 5
 
@@ -41,7 +41,7 @@ def _match_rule(rules: list[ApprovalRule], overview: Overview, sections: set[str
     for rule in rules:
         if rule.applies(criticality=overview.criticality or "", type=overview.type or "", sections=sections):
             return {"rule": rule.name, "minimums": dict(rule.minimums), "threads_block": rule.threads_block}
-    return all_five()
+    return build_default_requirement()
 
 
 def _combine(previous: dict[str, Any], new: dict[str, Any]) -> dict[str, Any]:
@@ -83,61 +83,63 @@ def save_rule(
 ) -> ApprovalRule:
     """Create or update a rule. Open reviews keep the rule they were started with."""
     permissions.require_approval_rule_editor(by)
-    reading = Reading()
+    validator = Validator()
     fields = {
-        "name": reading.line("name", name),
+        "name": validator.line("name", name),
         "weight": weight,
-        "criticalities": _chosen(reading, "criticalities", criticalities, get_args(Criticality)),
-        "types": _chosen(reading, "types", types, get_args(IntegrationType)),
-        "touches": _chosen(reading, "touches", touches, SECTIONS),
-        "within": _chosen(reading, "within", within, SECTIONS),
-        "minimums": _minimums(reading, minimums),
+        "criticalities": _validate_choices(validator, "criticalities", criticalities, get_args(Criticality)),
+        "types": _validate_choices(validator, "types", types, get_args(IntegrationType)),
+        "touches": _validate_choices(validator, "touches", touches, SECTIONS),
+        "within": _validate_choices(validator, "within", within, SECTIONS),
+        "minimums": _validate_minimums(validator, minimums),
         "threads_block": threads_block,
         "is_active": is_active,
     }
     if not 1 <= weight <= 10_000:
-        reading.refuse(
+        validator.add_error(
             "weight",
             "is not a weight",
             "Enter a whole number from 1 to 10,000. The matching rule with the highest weight applies.",
         )
     others = ApprovalRule.objects.exclude(pk=rule.pk) if rule else ApprovalRule.objects.all()
     if others.filter(name=fields["name"]).exists():
-        reading.refuse("name", "is the name of another rule", "Choose another name.")
+        validator.add_error("name", "is the name of another rule", "Choose another name.")
     if is_active and others.filter(weight=weight, is_active=True).exists():
-        reading.refuse("weight", "is the weight of another rule", "Choose another weight.")
-    reading.done()
-    held = ApprovalRule.objects.select_for_update().get(pk=rule.pk) if rule else ApprovalRule()
-    before = {} if held.pk is None else {field: getattr(held, field) for field in fields}
+        validator.add_error("weight", "is the weight of another rule", "Choose another weight.")
+    validator.done()
+    row = ApprovalRule.objects.select_for_update().get(pk=rule.pk) if rule else ApprovalRule()
+    before = {} if row.pk is None else {field: getattr(row, field) for field in fields}
     for field, value in fields.items():
-        setattr(held, field, value)
+        setattr(row, field, value)
     if before != fields:
-        held.save()
+        row.save()
         kind = "approval_rule.changed" if before else "approval_rule.added"
         data = {"before": before, "after": fields}
-        events.record(kind, by=by, subject=f"approval-rule/{held.name}", data=data)
-    return held
+        events.record(kind, by=by, subject=f"approval-rule/{row.name}", data=data)
+    return row
 
 
-def _chosen(reading: Reading, path: str, values: Iterable[str], known: Sequence[str]) -> list[str]:
-    given = set(values)
-    if unknown := sorted(given - set(known)):
-        reading.refuse(path, f"has an unknown value: {', '.join(unknown)[:200]}", f"Choose from {', '.join(known)}.")
-    return [each for each in known if each in given]
+def _validate_choices(validator: Validator, path: str, values: Iterable[str], choices: Sequence[str]) -> list[str]:
+    selection = set(values)
+    if unknown := sorted(selection - set(choices)):
+        validator.add_error(
+            path, f"has an unknown value: {', '.join(unknown)[:200]}", f"Choose from {', '.join(choices)}."
+        )
+    return [choice for choice in choices if choice in selection]
 
 
-def _minimums(reading: Reading, given: Mapping[str, int]) -> dict[str, int]:
-    minimums = {role: given.get(role, 0) for role in Role.values}
+def _validate_minimums(validator: Validator, counts: Mapping[str, int]) -> dict[str, int]:
+    minimums = {role: counts.get(role, 0) for role in Role.values}
     for role, count in minimums.items():
         label = Role(role).label
         if role == Role.AUTHOR and count != 1:
-            reading.refuse(f"minimums.{role}", "must be one", "A review has exactly one author.")
+            validator.add_error(f"minimums.{role}", "must be one", "A review has exactly one author.")
         elif role == Role.APPROVER and not 1 <= count <= MAX_SIGNATURES:
-            reading.refuse(
+            validator.add_error(
                 f"minimums.{role}", "must be one or more", "At least one person other than the author has to approve."
             )
         elif not 0 <= count <= MAX_SIGNATURES:
-            reading.refuse(
+            validator.add_error(
                 f"minimums.{role}", f"is not a valid number of signatures for {label.lower()}", "Write 0 to 5."
             )
     return {role: count for role, count in minimums.items() if count}

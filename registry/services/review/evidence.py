@@ -48,24 +48,26 @@ with what you noted earlier, and give that one: `python3 check.py --key <64 hex 
 """
 
 
-def bundle(review: Review) -> bytes:
+def build_bundle(review: Review) -> bytes:
     """Return the ZIP file for one round of a review, whether it was approved or not."""
-    files = dict(_files(review))
-    files |= _signed_manifest(review, files)
-    listed = "".join(f"{hashlib.sha256(content).hexdigest()}  {name}\n" for name, content in sorted(files.items()))
-    files["SHA256SUMS"] = listed.encode()
-    packed = io.BytesIO()
-    with zipfile.ZipFile(packed, "w", zipfile.ZIP_DEFLATED) as archive:
+    files = dict(_iter_files(review))
+    files |= _build_signed_manifest(review, files)
+    checksums = "".join(f"{hashlib.sha256(content).hexdigest()}  {name}\n" for name, content in sorted(files.items()))
+    files["SHA256SUMS"] = checksums.encode()
+    buffer = io.BytesIO()
+    with zipfile.ZipFile(buffer, "w", zipfile.ZIP_DEFLATED) as archive:
         for name, content in sorted(files.items()):
             # Use a fixed time, so that the same evidence always results in the same file.
-            entry = zipfile.ZipInfo(f"{folder(review)}/{name}", date_time=review.submitted_at.timetuple()[:6])
+            entry = zipfile.ZipInfo(
+                f"{build_folder_name(review)}/{name}", date_time=review.submitted_at.timetuple()[:6]
+            )
             entry.compress_type = zipfile.ZIP_DEFLATED
             entry.external_attr = 0o644 << 16
             archive.writestr(entry, content)
-    return packed.getvalue()
+    return buffer.getvalue()
 
 
-def folder(review: Review) -> str:
+def build_folder_name(review: Review) -> str:
     """Return the name of the folder in the ZIP file, and of the file itself."""
     version = (
         review.revision.version if review.state == Review.State.APPROVED else f"{review.version}-round-{review.round}"
@@ -73,35 +75,40 @@ def folder(review: Review) -> str:
     return f"evidence-{review.integration.slug}-{version}"
 
 
-def _files(review: Review) -> Iterator[tuple[str, bytes]]:
+def _iter_files(review: Review) -> Iterator[tuple[str, bytes]]:
     name, version = review.integration.name, review.revision.version
     yield "README.md", README.format(name=name, version=version, content_hash=review.content_hash).encode()
     yield "check.py", SCRIPT.read_bytes()
-    yield "record.json", _json(review.document)
-    yield "review.json", _json(_review(review))
-    yield "keys.json", _json(signing.public_keys())
+    yield "record.json", _dump_json(review.document)
+    yield "review.json", _dump_json(_describe_review(review))
+    yield "keys.json", _dump_json(signing.public_keys())
     releases = Release.objects.filter(revision=review.revision, content_hash=review.content_hash)
-    told = []
+    release_entries = []
     for release in releases.select_related("environment").order_by("environment__slug", "number"):
         file = f"releases/{release.environment.slug}-{release.number}.json"
         yield file, bytes(release.body)
-        told.append(_release(release, file))
-    yield "releases.json", _json(told)
-    yield "trail.jsonl", b"".join(events.line(each) for each in _events(review))
-    for each in ChainCheckpoint.objects.filter(chain=review.integration.slug).newest():
-        if events.is_signed(each):
-            yield "archived.json", _json({"events": each.sequence, "head": each.hash, "archive": each.archive_sha256})
-    cover = exports.cover(review.revision)
+        release_entries.append(_describe_release(release, file))
+    yield "releases.json", _dump_json(release_entries)
+    yield "trail.jsonl", b"".join(events.serialize(event) for event in _iter_events(review))
+    for checkpoint in ChainCheckpoint.objects.filter(chain=review.integration.slug).newest():
+        if events.is_signed(checkpoint):
+            yield (
+                "archived.json",
+                _dump_json(
+                    {"events": checkpoint.sequence, "head": checkpoint.hash, "archive": checkpoint.archive_sha256}
+                ),
+            )
+    cover = exports.build_cover(review.revision)
     for exporter in EVIDENCE:
         if isinstance(text := exporter.write(review.record, cover), str) and text:
             yield f"document/{review.integration.slug}{exporter.ending}", text.encode()
 
 
-def _signed_manifest(review: Review, files: dict[str, bytes]) -> dict[str, bytes]:
+def _build_signed_manifest(review: Review, files: dict[str, bytes]) -> dict[str, bytes]:
     """Return the manifest with the hashes of all files and the last audit event, signed with the registry's key."""
     log = files["trail.jsonl"].splitlines()
     archived = json.loads(files.get("archived.json", b'{"events": 0, "head": ""}'))
-    manifest = _json(
+    manifest = _dump_json(
         {
             "type": "evidence-manifest",
             "integration": review.integration.slug,
@@ -118,15 +125,15 @@ def _signed_manifest(review: Review, files: dict[str, bytes]) -> dict[str, bytes
     signature = signing.sign(manifest)
     return {
         "manifest.json": manifest,
-        "manifest.signature.json": _json({"key_id": signature.key_id, "signature": signature.signature}),
+        "manifest.signature.json": _dump_json({"key_id": signature.key_id, "signature": signature.signature}),
     }
 
 
-def _json(value: Any) -> bytes:
+def _dump_json(value: Any) -> bytes:
     return json.dumps(value, indent=2, sort_keys=True, ensure_ascii=False).encode() + b"\n"
 
 
-def _review(review: Review) -> dict[str, Any]:
+def _describe_review(review: Review) -> dict[str, Any]:
     return {
         "integration": review.integration.slug,
         "name": review.integration.name,
@@ -146,18 +153,18 @@ def _review(review: Review) -> dict[str, Any]:
         "outcome_note": review.outcome_note,
         "sign_offs": [
             {
-                "statement": each.statement,
-                "key_id": each.key_id,
-                "signature": each.signature,
-                "voided_at": each.voided_at and each.voided_at.isoformat(),
-                "void_reason": each.void_reason,
+                "statement": sign_off.statement,
+                "key_id": sign_off.key_id,
+                "signature": sign_off.signature,
+                "voided_at": sign_off.voided_at and sign_off.voided_at.isoformat(),
+                "void_reason": sign_off.void_reason,
             }
-            for each in review.sign_offs.all()
+            for sign_off in review.sign_offs.all()
         ],
     }
 
 
-def _release(release: Release, file: str) -> dict[str, Any]:
+def _describe_release(release: Release, file: str) -> dict[str, Any]:
     return {
         "environment": release.environment.slug,
         "number": release.number,
@@ -170,5 +177,5 @@ def _release(release: Release, file: str) -> dict[str, Any]:
     }
 
 
-def _events(review: Review) -> Iterator[Event]:
+def _iter_events(review: Review) -> Iterator[Event]:
     return streaming.each(Event.objects.filter(chain=review.integration.slug).order_by("sequence"))

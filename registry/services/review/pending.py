@@ -26,14 +26,14 @@ def add(
     by: Person,
 ) -> PendingComment:
     """Save a comment, or a reply to `thread`, until its author sends it. Raises an error if it couldn't be sent now."""
-    _, held = locks.revision(revision.pk)
-    if PendingComment.objects.filter(person=by, revision=held).count() >= MAX_PENDING:
+    _, locked_revision = locks.lock_revision(revision.pk)
+    if PendingComment.objects.filter(person=by, revision=locked_revision).count() >= MAX_PENDING:
         raise Conflict(f"You already have {MAX_PENDING} comments that were not sent.", "Send them first.")
     path = thread.path if thread else path
-    text = threads.require_sendable(held, path=path, text=text, proposal=proposal, by=by)
+    text = threads.require_sendable(locked_revision, path=path, text=text, proposal=proposal, by=by)
     proposes = proposal is not threads.MISSING
     return PendingComment.objects.create(
-        revision=held,
+        revision=locked_revision,
         person=by,
         thread=thread,
         path=path,
@@ -47,12 +47,12 @@ def add(
 @transaction.atomic
 def send(revision: Revision, *, by: Person) -> int:
     """Send all pending comments of a user, with one notice per recipient. If one comment is refused, none is sent."""
-    locks.revision(revision.pk)
-    collected = list(PendingComment.objects.filter(person=by, revision=revision).select_related("thread"))
-    said = [_sent(revision, each, by) for each in collected]
-    PendingComment.objects.filter(pk__in=[each.pk for each in collected]).delete()
-    notices.comments_sent(revision, said, by=by)
-    return len(said)
+    locks.lock_revision(revision.pk)
+    pending_comments = list(PendingComment.objects.filter(person=by, revision=revision).select_related("thread"))
+    comments = [_send_comment(revision, pending, by) for pending in pending_comments]
+    PendingComment.objects.filter(pk__in=[pending.pk for pending in pending_comments]).delete()
+    notices.notify_comments(revision, comments, by=by)
+    return len(comments)
 
 
 def remove(key: int, *, by: Person) -> None:
@@ -60,15 +60,15 @@ def remove(key: int, *, by: Person) -> None:
     PendingComment.objects.filter(pk=key, person=by).delete()
 
 
-def _sent(revision: Revision, pending: PendingComment, by: Person) -> Comment:
+def _send_comment(revision: Revision, pending: PendingComment, by: Person) -> Comment:
     proposal = pending.proposal if pending.proposes else threads.MISSING
     try:
         if pending.thread:
-            return threads.reply(pending.thread, text=pending.text, proposal=proposal, by=by, is_told=False)
-        opened = threads.open_thread(
-            revision, path=pending.path, text=pending.text, proposal=proposal, by=by, is_told=False
+            return threads.reply(pending.thread, text=pending.text, proposal=proposal, by=by, notify=False)
+        thread = threads.open_thread(
+            revision, path=pending.path, text=pending.text, proposal=proposal, by=by, notify=False
         )
-    except Invalid as refused:
-        problem = refused.problems[0]
+    except Invalid as error:
+        problem = error.problems[0]
         raise Invalid([Problem(pending.path, problem.message, "Delete this comment, then send the others.")]) from None
-    return opened.comments.get()
+    return thread.comments.get()

@@ -32,11 +32,11 @@ from registry.services.accounts import passwords, single_sign_on
 from registry.services.accounts.single_sign_on import Identity
 from registry.services.audit import events
 from registry.services.authoring import indexing, revisions, verdicts
-from registry.services.authoring.revisions import subject
+from registry.services.authoring.revisions import format_subject
 from registry.services.live import releases, schedules
 from registry.services.notifications import notices
 from registry.services.review import submitting
-from registry.services.text import Reading
+from registry.services.text import Validator
 
 MAX_PATHS_SEEN = 500
 
@@ -61,37 +61,37 @@ def carry_over(
     if role not in Role.values:
         raise Invalid([Problem("role", "is not a role of a review", f"Choose from {', '.join(Role.values)}.")])
     proof = single_sign_on.confirm(by, identity) if identity else _confirm(by, password, review=review, role=role)
-    return _sign(review.pk, Role(role), by=by, proof=proof, seen_hash=seen_hash, carried=True)
+    return _sign(review.pk, Role(role), by=by, proof=proof, seen_hash=seen_hash, carry_over=True)
 
 
 @transaction.atomic
 def request_changes(review: Review, *, by: Person, comment: str) -> Review:
     """Return the version to its author as a draft. Signatures given so far become void."""
-    reading = Reading()
-    comment = reading.prose("comment", comment)
-    reading.done()
-    integration, revision, held = locks.review(review.pk)
-    _require_open(held)
-    permissions.require_change_requester(by, held)
-    _end(held, Review.State.CHANGES_REQUESTED, comment, by=by)
-    _reopen(integration, revision, held, "review.changes_requested", by=by)
-    notices.changes_requested(held)
-    return held
+    validator = Validator()
+    comment = validator.clean_text("comment", comment)
+    validator.done()
+    integration, revision, locked_review = locks.lock_review(review.pk)
+    _require_open(locked_review)
+    permissions.require_change_requester(by, locked_review)
+    _end(locked_review, Review.State.CHANGES_REQUESTED, comment, by=by)
+    _reopen(integration, revision, locked_review, "review.changes_requested", by=by)
+    notices.notify_changes_requested(locked_review)
+    return locked_review
 
 
 @transaction.atomic
 def withdraw(review: Review, *, by: Person, reason: str) -> Review:
     """Withdraw the version from review to continue editing. Signatures given so far become void."""
-    reading = Reading()
-    reason = reading.prose("reason", reason)
-    reading.done()
-    integration, revision, held = locks.review(review.pk)
-    _require_open(held)
-    permissions.require_withdrawer(by, held)
-    _end(held, Review.State.WITHDRAWN, reason, by=by)
-    _reopen(integration, revision, held, "review.withdrawn", by=by)
-    notices.review_withdrawn(held)
-    return held
+    validator = Validator()
+    reason = validator.clean_text("reason", reason)
+    validator.done()
+    integration, revision, locked_review = locks.lock_review(review.pk)
+    _require_open(locked_review)
+    permissions.require_withdrawer(by, locked_review)
+    _end(locked_review, Review.State.WITHDRAWN, reason, by=by)
+    _reopen(integration, revision, locked_review, "review.withdrawn", by=by)
+    notices.notify_review_withdrawn(locked_review)
+    return locked_review
 
 
 @transaction.atomic
@@ -100,73 +100,79 @@ def revise(review: Review, record: DesignRecord, *, by: Person, reason: str) -> 
 
     Returns None if the new text has errors, or warnings without a justification. It is then a draft.
     """
-    integration, revision, held = locks.review(review.pk)
-    _require_open(held)
-    permissions.require_review_editor(by, held)
-    _end(held, Review.State.WITHDRAWN, reason, by=by)
-    _reopen(integration, revision, held, "review.withdrawn", by=by)
+    integration, revision, locked_review = locks.lock_review(review.pk)
+    _require_open(locked_review)
+    permissions.require_review_editor(by, locked_review)
+    _end(locked_review, Review.State.WITHDRAWN, reason, by=by)
+    _reopen(integration, revision, locked_review, "review.withdrawn", by=by)
     draft = revisions.replace(integration, revision, record, by=by)
     try:
         return submitting.submit(
             draft,
             by=by,
             if_match=draft.etag,
-            change_note=f"{held.change_note}\n\n{reason}."[:2_000],
-            justifications=held.justifications,
+            change_note=f"{locked_review.change_note}\n\n{reason}."[:2_000],
+            justifications=locked_review.justifications,
         )
     except Invalid:
-        notices.review_withdrawn(held)
+        notices.notify_review_withdrawn(locked_review)
         return None
 
 
 @transaction.atomic
-def _sign(key: int, role: Role, *, by: Person, proof: dict[str, Any], seen_hash: str, carried: bool = False) -> SignOff:
-    integration, revision, review = locks.review(key)
+def _sign(
+    key: int, role: Role, *, by: Person, proof: dict[str, Any], seen_hash: str, carry_over: bool = False
+) -> SignOff:
+    integration, revision, review = locks.lock_review(key)
     _require_open(review)
     if seen_hash != review.content_hash:
-        raise Stale(review.content_hash, review.document, *_what_changed(review, seen_hash))
-    by = locks.signer(by)
+        raise Stale(review.content_hash, review.document, *_explain_change(review, seen_hash))
+    by = locks.lock_signer(by)
     offer = _require_role(review, role, by)
-    if carried and offer.carries is None:
+    if carry_over and offer.carries is None:
         raise Conflict(
             "Sections your signature covers have changed, so it can't be carried over.", "Read it and sign again."
         )
     now = timezone.now()
-    sign_off = _signed(integration, review, offer, by=by, proof=proof, at=now, carried=carried)
-    lacking = review.lacking()
-    missing = sum(lacking.values()) - 1
+    sign_off = _build_sign_off(integration, review, offer, by=by, proof=proof, at=now, carry_over=carry_over)
+    missing_by_role = review.count_missing_signatures()
+    missing = sum(missing_by_role.values()) - 1
     if not missing:
-        _require_settled(review)
+        _require_threads_resolved(review)
     sign_off.save()
-    notices.signed(review, by)
+    notices.close_sign_request(review, by)
     if sign_off.authority_id != by.pk:
-        notices.signed_for(review, sign_off)
+        notices.notify_delegation_used(review, sign_off)
     Visit.objects.get_or_create(person=by, revision=revision, defaults={"review": review, "at": now})
-    told: dict[str, Any] = {
+    event_data: dict[str, Any] = {
         "role": role.value,
         "printed_name": sign_off.printed_name,
         "content_hash": review.content_hash,
     }
-    told |= {"on_behalf_of": sign_off.on_behalf_of} if sign_off.on_behalf_of else {}
-    told |= {"carried_from_round": offer.carries.review.round} if carried and offer.carries else {}
+    event_data |= {"on_behalf_of": sign_off.on_behalf_of} if sign_off.on_behalf_of else {}
+    event_data |= {"carried_from_round": offer.carries.review.round} if carry_over and offer.carries else {}
     if missing:
-        events.record("review.signed", by=by, integration=integration, subject=subject(revision), data=told)
+        events.record(
+            "review.signed", by=by, integration=integration, subject=format_subject(revision), data=event_data
+        )
         return sign_off
-    told |= _approve(integration, revision, review, by=by, at=now)
-    events.record("revision.approved", by=by, integration=integration, subject=subject(revision), data=told)
-    notices.approved(review)
+    event_data |= _approve(integration, revision, review, by=by, at=now)
+    events.record(
+        "revision.approved", by=by, integration=integration, subject=format_subject(revision), data=event_data
+    )
+    notices.notify_approved(review)
     return sign_off
 
 
-def threads_in_the_way(review: Review) -> int:
+def count_blocking_threads(review: Review) -> int:
     """Return the number of open threads that prevent the approval, if the review's rule requires resolving them."""
     if not review.requirement.get("threads_block"):
         return 0
     return Thread.objects.filter(revision=review.revision_id, resolved_at__isnull=True).count()
 
 
-def _require_settled(review: Review) -> None:
-    count = threads_in_the_way(review)
+def _require_threads_resolved(review: Review) -> None:
+    count = count_blocking_threads(review)
     if count:
         threads = "1 thread is" if count == 1 else f"{count} threads are"
         raise Conflict(
@@ -184,7 +190,7 @@ def _approve(
     previous = integration.in_force
     before = {"state": integration.state, "version": previous and previous.version}
     verdict = verdicts.judge_draft(previous, revision)
-    revision.major, revision.minor = approved_version(previous, revision, verdict)
+    revision.major, revision.minor = compute_approved_version(previous, revision, verdict)
     if previous is not None:
         previous.state = Revision.State.SUPERSEDED
         previous.save(update_fields=("state",))
@@ -197,17 +203,19 @@ def _approve(
         integration.state = Integration.State.ACTIVE
     integration.save(update_fields=("in_force", "state", "updated_at"))
     indexing.mark_compared(integration)
-    at_once = list(Environment.objects.filter(release_policy=Environment.ReleasePolicy.AT_ONCE))
-    issued = releases.issue(revision, at_once, kind=Release.Kind.APPROVAL, by=by, at=at)
-    schedules.overtake(revision, at_once, by=by, at=at)
+    environments = list(Environment.objects.filter(release_policy=Environment.ReleasePolicy.AT_ONCE))
+    new_releases = releases.issue(revision, environments, kind=Release.Kind.APPROVAL, by=by, at=at)
+    schedules.cancel_older(revision, environments, by=by, at=at)
     return {
         "before": before,
         "after": {"state": str(integration.state), "version": revision.version, "reviewed_as": review.version},
-        "releases": {release.environment.slug: release.number for release in issued},
+        "releases": {release.environment.slug: release.number for release in new_releases},
     }
 
 
-def approved_version(previous: Revision | None, revision: Revision, verdict: verdicts.Verdict) -> tuple[int, int]:
+def compute_approved_version(
+    previous: Revision | None, revision: Revision, verdict: verdicts.Verdict
+) -> tuple[int, int]:
     """Return the number of the approved version: 1.0 first, the next major version after a breaking change, else the
     draft's own number.
     """
@@ -218,7 +226,7 @@ def approved_version(previous: Revision | None, revision: Revision, verdict: ver
     return revision.major, revision.minor
 
 
-def _signed(
+def _build_sign_off(
     integration: Integration,
     review: Review,
     offer: RoleOffer,
@@ -226,16 +234,16 @@ def _signed(
     by: Person,
     proof: dict[str, Any],
     at: datetime,
-    carried: bool,
+    carry_over: bool,
 ) -> SignOff:
-    role, earlier = offer.role, offer.carries if carried else None
+    role, earlier = offer.role, offer.carries if carry_over else None
     teams = {"teams": list(offer.teams)} if offer.teams else {}
     sign_off = SignOff(
         review=review,
         role=role,
         person=by,
         authority=offer.authority or by,
-        on_behalf_of=_on_behalf(offer.delegation),
+        on_behalf_of=_format_on_behalf(offer.delegation),
         carried_from=earlier,
         carried_signature=earlier.signature if earlier else "",
         username=by.username,
@@ -244,7 +252,7 @@ def _signed(
         content_hash=review.content_hash,
         section_hashes={section: review.section_hashes[section] for section in ROLE_SECTIONS[role]},
         # Inside `saw`, so that earlier releases of the registry can verify the signature too.
-        saw=_saw(integration, review) | {"authentication": proof} | teams,
+        saw=_describe_displayed_page(integration, review) | {"authentication": proof} | teams,
         signed_at=at,
     )
     signature = signing.sign(sign_off.signed_bytes)
@@ -252,7 +260,7 @@ def _signed(
     return sign_off
 
 
-def _on_behalf(delegation: Delegation | None) -> str:
+def _format_on_behalf(delegation: Delegation | None) -> str:
     if delegation is None:
         return ""
     holder = delegation.holder
@@ -263,7 +271,7 @@ def _on_behalf(delegation: Delegation | None) -> str:
     )
 
 
-def _saw(integration: Integration, review: Review) -> dict[str, Any]:
+def _describe_displayed_page(integration: Integration, review: Review) -> dict[str, Any]:
     """Return what the page displayed: the round, its findings, and the changes since the version in force."""
     before = integration.in_force
     changes = compare(before.record if before else None, review.record)
@@ -274,36 +282,36 @@ def _saw(integration: Integration, review: Review) -> dict[str, Any]:
         "round": review.round,
         "compared_with": before.version if before else "",
         "changed_fields": len(changes),
-        "changed_paths": [each.path for each in changes[:MAX_PATHS_SEEN]],
-        "findings": [each["key"] for each in review.findings],
+        "changed_paths": [change.path for change in changes[:MAX_PATHS_SEEN]],
+        "findings": [finding["key"] for finding in review.findings],
     }
 
 
 def _end(review: Review, state: Review.State, note: str, *, by: Person) -> None:
     review.state, review.ended_at, review.ended_by, review.outcome_note = state, timezone.now(), by, note
     review.save(update_fields=("state", "ended_at", "ended_by", "outcome_note"))
-    notices.review_ended(review)
+    notices.close_sign_requests(review)
 
 
 def _reopen(integration: Integration, revision: Revision, review: Review, kind: str, *, by: Person) -> None:
     """Turn the version into a draft with a new number. The reviewed text keeps its own."""
     now = timezone.now()
-    voided = _standing(review).update(
+    voided_count = _select_valid_sign_offs(review).update(
         voided_at=now, void_reason=f"{review.get_state_display()} by {by.name}: {review.outcome_note}"
     )
-    told = {
+    event_data = {
         "round": review.round,
         "note": review.outcome_note,
-        "voided_sign_offs": voided,
+        "voided_sign_offs": voided_count,
         "before": {"version": review.version},
     }
-    about = subject(revision)
+    event_subject = format_subject(revision)
     revision.state, revision.minor, revision.updated_at = Revision.State.DRAFT, revision.minor + 1, now
     revision.save(update_fields=("state", "minor", "updated_at"))
     integration.updated_at = now
     integration.save(update_fields=("updated_at",))
-    told["after"] = {"version": revision.version}
-    events.record(kind, by=by, integration=integration, subject=about, data=told)
+    event_data["after"] = {"version": revision.version}
+    events.record(kind, by=by, integration=integration, subject=event_subject, data=event_data)
 
 
 def note_visit(review: Review, *, by: Person) -> None:
@@ -326,27 +334,31 @@ def _require_open(review: Review) -> None:
 
 
 def _require_role(review: Review, role: Role, by: Person) -> RoleOffer:
-    offer = next((each for each in permissions.roles_for(by, review) if each.role == role), None)
+    offer = next((candidate for candidate in permissions.list_role_offers(by, review) if candidate.role == role), None)
     if offer is None:
         raise NotAllowed(f"This review doesn't need a signature as {role.label.lower()}.", "See the review page.")
-    signed = [each.printed_name for each in _standing(review).filter(role=role)]
-    if len(signed) >= review.minimums[role]:
-        raise Conflict(f"{', '.join(signed)} signed as {role.label.lower()} already.", "There is nothing left to sign.")
+    signer_names = [sign_off.printed_name for sign_off in _select_valid_sign_offs(review).filter(role=role)]
+    if len(signer_names) >= review.minimums[role]:
+        raise Conflict(
+            f"{', '.join(signer_names)} signed as {role.label.lower()} already.", "There is nothing left to sign."
+        )
     if not offer.allowed:
         raise NotAllowed(offer.reason, "See the review page for who may sign.")
     return offer
 
 
-def _what_changed(review: Review, seen_hash: str) -> tuple[str, str]:
+def _explain_change(review: Review, seen_hash: str) -> tuple[str, str]:
     fix = "Read the review page again before you sign."
-    seen = review.integration.reviews.filter(content_hash=seen_hash).first()
-    if seen is None:
+    seen_review = review.integration.reviews.filter(content_hash=seen_hash).first()
+    if seen_review is None:
         return "The page you used does not show the version under review.", fix
-    changed = [name for name in SECTIONS if seen.section_hashes.get(name) != review.section_hashes.get(name)]
-    return f"Changed since the page you used (version {seen.version}): {', '.join(changed)}.", fix
+    changed_sections = [
+        name for name in SECTIONS if seen_review.section_hashes.get(name) != review.section_hashes.get(name)
+    ]
+    return f"Changed since the page you used (version {seen_review.version}): {', '.join(changed_sections)}.", fix
 
 
-def _standing(review: Review) -> Any:
+def _select_valid_sign_offs(review: Review) -> Any:
     return SignOff.objects.filter(review=review, voided_at__isnull=True)
 
 
@@ -356,13 +368,15 @@ def _confirm(by: Person, password: str, *, review: Review, role: str) -> dict[st
     Each wrong password is logged outside the transaction, which is rolled back.
     """
     try:
-        known = passwords.confirm(by, password)
+        person = passwords.confirm(by, password)
     except passwords.WrongPassword:
         with transaction.atomic():
             integration = review.integration
-            about = f"integration/{integration.slug}/{review.version}"
-            events.record("review.password_refused", by=by, integration=integration, subject=about, data={"role": role})
+            event_subject = f"integration/{integration.slug}/{review.version}"
+            events.record(
+                "review.password_refused", by=by, integration=integration, subject=event_subject, data={"role": role}
+            )
         raise
-    if known.must_change_password:
+    if person.must_change_password:
         raise NotAllowed("Someone else has set your password.", "Change it under Security, then sign.")
     return {"method": "password"}

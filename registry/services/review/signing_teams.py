@@ -24,7 +24,7 @@ def choose_teams(
     systems = System.objects.filter(slug__in={party.system for party in (*old_parties, *after.parties)})
     owners = dict(systems.filter(team__isnull=False).values_list("slug", "team__slug"))
     sides = {role: _Side(side, old_parties, after.parties, owners) for role, side in SIDES.items() if role in roles}
-    if all(side.is_usual for side in sides.values()):
+    if all(side.is_default for side in sides.values()):
         return {}
     leads = _load_leads({team for side in sides.values() for team in side.old_teams | side.new_teams}, author)
     groups: dict[Role, list[dict[str, Any]]] = {role: side.list_main_group() for role, side in sides.items()}
@@ -57,7 +57,7 @@ class _Side:
                 self.unnamed_owners[owner] = party.system
 
     @property
-    def is_usual(self) -> bool:
+    def is_default(self) -> bool:
         return not self.unnamed_owners and self.old_teams in (set(), self.new_teams)
 
     def list_main_group(self) -> list[dict[str, Any]]:

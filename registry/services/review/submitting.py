@@ -19,10 +19,10 @@ from registry.record.findings import Finding, Problem, Severity
 from registry.services import locks
 from registry.services.audit import events
 from registry.services.authoring import verdicts
-from registry.services.authoring.revisions import found_in_full, require_fresh, require_open, subject
+from registry.services.authoring.revisions import check_record_unredacted, format_subject, require_fresh, require_open
 from registry.services.notifications import notices
 from registry.services.review import approvals
-from registry.services.text import Reading
+from registry.services.text import Validator
 
 REVIEW_TIME = timedelta(days=7)
 
@@ -40,58 +40,62 @@ def submit(
     finding's key.
     """
     permissions.require_writer(by, draft.integration)
-    reading = Reading()
-    note = reading.prose("change_note", change_note, max_length=2_000)
-    integration, held = locks.revision(draft.pk)
-    require_open(integration, held)
-    require_fresh(held, if_match)
-    found = found_in_full(held, held.record)
-    shown = scoping.redacted(found)
-    _refuse_errors(shown)
-    _refuse_oversized(held.record)
-    reasons = _justified(shown, justifications or {}, reading)
-    reading.done()
+    validator = Validator()
+    note = validator.clean_text("change_note", change_note, max_length=2_000)
+    integration, locked_draft = locks.lock_revision(draft.pk)
+    require_open(integration, locked_draft)
+    require_fresh(locked_draft, if_match)
+    findings = check_record_unredacted(locked_draft, locked_draft.record)
+    visible_findings = scoping.redacted(findings)
+    _refuse_errors(visible_findings)
+    _refuse_oversized(locked_draft.record)
+    reasons = _validate_justifications(visible_findings, justifications or {}, validator)
+    validator.done()
     now = timezone.now()
-    held.state, held.change_note, held.updated_at = Revision.State.IN_REVIEW, note, now
-    held.save(update_fields=("state", "change_note", "updated_at"))
+    locked_draft.state, locked_draft.change_note, locked_draft.updated_at = Revision.State.IN_REVIEW, note, now
+    locked_draft.save(update_fields=("state", "change_note", "updated_at"))
     _touch(integration, now)
     review = Review.objects.create(
         integration=integration,
-        revision=held,
-        round=held.reviews.count() + 1,
-        version=held.version,
-        document=held.document,
-        format=held.format,
-        content_hash=held.content_hash,
-        section_hashes=held.section_hashes,
+        revision=locked_draft,
+        round=locked_draft.reviews.count() + 1,
+        version=locked_draft.version,
+        document=locked_draft.document,
+        format=locked_draft.format,
+        content_hash=locked_draft.content_hash,
+        section_hashes=locked_draft.section_hashes,
         change_note=note,
-        findings=[_told(finding) for finding in found],
+        findings=[_dump_finding(finding) for finding in findings],
         justifications=reasons,
-        **_size(integration.in_force, held),
-        requirement=approvals.decide_requirement(integration.in_force, held, by),
+        **_measure_change(integration.in_force, locked_draft),
+        requirement=approvals.decide_requirement(integration.in_force, locked_draft, by),
         submitted_by=by,
         submitted_at=now,
         due_at=now + REVIEW_TIME,
     )
     data = {"round": review.round, "content_hash": review.content_hash, "change_note": note, "justifications": reasons}
-    events.record("revision.submitted", by=by, integration=integration, subject=subject(held), data=data)
-    notices.review_opened(review)
+    events.record("revision.submitted", by=by, integration=integration, subject=format_subject(locked_draft), data=data)
+    notices.notify_review_opened(review)
     return review
 
 
-def _size(base: Revision | None, revision: Revision) -> dict[str, Any]:
+def _measure_change(base: Revision | None, revision: Revision) -> dict[str, Any]:
     """Return the size of the change, for the history of the review."""
     changes = compare(base.record if base else None, revision.record)
     verdict = verdicts.judge_draft(base, revision)
     return {
-        "changed_fields": sum(each.kind != "reformatted" for each in changes),
+        "changed_fields": sum(change.kind != "reformatted" for change in changes),
         "is_breaking": bool(verdict.breaking),
         "is_fully_compared": not verdict.not_compared,
     }
 
 
-def _refuse_errors(found: list[Finding]) -> None:
-    errors = [Problem(each.path, each.message, each.fix) for each in found if each.severity == Severity.ERROR]
+def _refuse_errors(findings: list[Finding]) -> None:
+    errors = [
+        Problem(finding.path, finding.message, finding.fix)
+        for finding in findings
+        if finding.severity == Severity.ERROR
+    ]
     if errors:
         raise Invalid(errors, f"{len(errors)} errors must be fixed before this can be reviewed.")
 
@@ -104,20 +108,26 @@ def _refuse_oversized(record: DesignRecord) -> None:
             raise Invalid([Problem("contracts", message, "Split the integration in two.")])
 
 
-def _justified(found: list[Finding], given: Mapping[str, str], reading: Reading) -> dict[str, str]:
+def _validate_justifications(
+    findings: list[Finding], justifications: Mapping[str, str], validator: Validator
+) -> dict[str, str]:
     """Return the justification of each warning. Missing ones are reported by the finding's key."""
     reasons = {}
-    for each in found:
-        if each.severity == Severity.WARNING:
-            reasons[each.key] = reading.prose(each.key, given.get(each.key, ""), max_length=2_000, required=False)
-            if not reasons[each.key]:
-                reading.refuse(
-                    each.key, f"needs a justification: {each.message}", f"Explain why it is correct, or: {each.fix}"
+    for finding in findings:
+        if finding.severity == Severity.WARNING:
+            reasons[finding.key] = validator.clean_text(
+                finding.key, justifications.get(finding.key, ""), max_length=2_000, required=False
+            )
+            if not reasons[finding.key]:
+                validator.add_error(
+                    finding.key,
+                    f"needs a justification: {finding.message}",
+                    f"Explain why it is correct, or: {finding.fix}",
                 )
     return reasons
 
 
-def _told(finding: Finding) -> dict[str, Any]:
+def _dump_finding(finding: Finding) -> dict[str, Any]:
     return {
         "key": finding.key,
         "code": finding.code,
@@ -125,7 +135,7 @@ def _told(finding: Finding) -> dict[str, Any]:
         "path": finding.path,
         "message": finding.message,
         "mend": finding.fix,
-        "others": [asdict(each) for each in finding.others],
+        "others": [asdict(other) for other in finding.others],
     }
 
 

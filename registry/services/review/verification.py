@@ -33,7 +33,7 @@ class VerifiedSignOff:
     @property
     def is_genuine(self) -> bool:
         """Whether exactly this text was signed with one of the registry's keys."""
-        return all(each.holds for each in self.checks)
+        return all(check.holds for check in self.checks)
 
 
 @dataclass(frozen=True, slots=True)
@@ -47,7 +47,7 @@ class VerifiedReview:
     @property
     def is_genuine(self) -> bool:
         """Whether the text is the signed one, and every signature is genuine."""
-        return all(each.holds for each in self.checks) and all(each.is_genuine for each in self.sign_offs)
+        return all(check.holds for check in self.checks) and all(sign_off.is_genuine for sign_off in self.sign_offs)
 
 
 @dataclass(frozen=True, slots=True)
@@ -61,7 +61,7 @@ class VerifiedRelease:
     @property
     def is_genuine(self) -> bool:
         """Whether its content is exactly what was signed."""
-        return all(each.holds for each in self.checks)
+        return all(check.holds for check in self.checks)
 
 
 @dataclass(frozen=True, slots=True)
@@ -71,7 +71,7 @@ class Verification:
     content_hash: str
     reviews: tuple[VerifiedReview, ...] = ()
     releases: tuple[VerifiedRelease, ...] = ()
-    asked_release: Release | None = None
+    requested_release: Release | None = None
     """The release whose hash or ETag was given, if it wasn't the record's hash."""
 
     @property
@@ -83,29 +83,29 @@ class Verification:
     def is_genuine(self) -> bool:
         """Whether everything found is genuine."""
         return self.is_known and all(
-            [each.is_genuine for each in self.reviews] + [each.is_genuine for each in self.releases]
+            [review.is_genuine for review in self.reviews] + [release.is_genuine for release in self.releases]
         )
 
     @property
     def is_approved(self) -> bool:
         """Whether the text was approved in a review."""
-        return any(each.review.state == Review.State.APPROVED for each in self.reviews)
+        return any(verified_review.review.state == Review.State.APPROVED for verified_review in self.reviews)
 
 
-def hash_in(text: str) -> str:
+def extract_hash(text: str) -> str:
     """Extract the SHA-256 from a content hash, a release's hash or an ETag such as "17-3fa…". Returns "" if there is
     none.
     """
-    found = _ETAG.fullmatch(text.strip().lower()[:200])
-    return found[1] if found else ""
+    match = _ETAG.fullmatch(text.strip().lower()[:200])
+    return match[1] if match else ""
 
 
 def verify(digest: str) -> Verification:
     """Look up the hash of a record, or of a release's content, which leads to the record."""
     if not _HASH.fullmatch(digest):
         return Verification(digest)
-    asked = Release.objects.filter(sha256=digest).select_related("integration", "environment").first()
-    content_hash = asked.content_hash if asked else digest
+    requested_release = Release.objects.filter(sha256=digest).select_related("integration", "environment").first()
+    content_hash = requested_release.content_hash if requested_release else digest
     reviews = (
         Review.objects.filter(content_hash=content_hash)
         .select_related("integration", "revision", "submitted_by")
@@ -117,44 +117,48 @@ def verify(digest: str) -> Verification:
         .select_related("integration", "environment", "revision", "released_by")
         .order_by("-id")[:MAX_SHOWN]
     )
-    newest = _newest(releases)
+    in_force_ids = _find_in_force_ids(releases)
     return Verification(
         content_hash,
-        tuple(_review(each) for each in reviews[:MAX_SHOWN]),
-        tuple(VerifiedRelease(each, tuple(_release(each)), each.pk in newest) for each in releases),
-        asked,
+        tuple(_verify_review(review) for review in reviews[:MAX_SHOWN]),
+        tuple(
+            VerifiedRelease(release, tuple(_check_release(release)), release.pk in in_force_ids) for release in releases
+        ),
+        requested_release,
     )
 
 
-def _newest(releases: Iterable[Release]) -> set[int]:
+def _find_in_force_ids(releases: Iterable[Release]) -> set[int]:
     """Return which of these releases are the newest of their integration and environment."""
-    integrations = {each.integration_id for each in releases}
+    integrations = {release.integration_id for release in releases}
     return set(Release.objects.filter(integration__in=integrations).in_force().values_list("pk", flat=True))
 
 
-def _review(review: Review) -> VerifiedReview:
-    written = hashlib.sha256(documents.to_canonical_bytes(review.document)).hexdigest()
-    checks = [Check("The stored record has this hash.", written == review.content_hash)]
-    sign_offs = tuple(VerifiedSignOff(each, tuple(_sign_off(review, each))) for each in review.sign_offs.all())
+def _verify_review(review: Review) -> VerifiedReview:
+    stored_hash = hashlib.sha256(documents.to_canonical_bytes(review.document)).hexdigest()
+    checks = [Check("The stored record has this hash.", stored_hash == review.content_hash)]
+    sign_offs = tuple(
+        VerifiedSignOff(sign_off, tuple(_check_sign_off(review, sign_off))) for sign_off in review.sign_offs.all()
+    )
     if review.state == Review.State.APPROVED:
-        standing = Counter(each.role for each in review.sign_offs.all() if each.voided_at is None)
-        enough = all(standing[role.value] >= wanted for role, wanted in review.minimums.items())
-        checks.append(Check("All required signatures are present.", enough))
+        counts = Counter(sign_off.role for sign_off in review.sign_offs.all() if sign_off.voided_at is None)
+        has_enough = all(counts[role.value] >= minimum for role, minimum in review.minimums.items())
+        checks.append(Check("All required signatures are present.", has_enough))
     return VerifiedReview(review, tuple(checks), sign_offs)
 
 
-def _sign_off(review: Review, sign_off: SignOff) -> list[Check]:
-    genuine = signing.verify(sign_off.signed_bytes, key_id=sign_off.key_id, signature=sign_off.signature)
-    bound = sign_off.content_hash == review.content_hash and all(
+def _check_sign_off(review: Review, sign_off: SignOff) -> list[Check]:
+    is_genuine = signing.verify(sign_off.signed_bytes, key_id=sign_off.key_id, signature=sign_off.signature)
+    is_bound = sign_off.content_hash == review.content_hash and all(
         review.section_hashes.get(section) == digest for section, digest in sign_off.section_hashes.items()
     )
     return [
-        Check("The signature was made with a published key and covers this statement.", genuine),
-        Check("It covers this record and its sections.", bound),
+        Check("The signature was made with a published key and covers this statement.", is_genuine),
+        Check("It covers this record and its sections.", is_bound),
     ]
 
 
-def _release(release: Release) -> list[Check]:
+def _check_release(release: Release) -> list[Check]:
     body = bytes(release.body)
     return [
         Check("The bytes have the hash in the ETag.", hashlib.sha256(body).hexdigest() == release.sha256),

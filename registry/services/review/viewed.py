@@ -8,19 +8,23 @@ from registry.record import SECTIONS
 from registry.record.findings import Problem
 
 
-def sections(review: Review, *, by: Person) -> frozenset[str]:
+def get_sections(review: Review, *, by: Person) -> frozenset[str]:
     """Return the sections the user marked as viewed and that haven't changed since."""
     marks = ViewedSection.objects.filter(person=by, revision=review.revision_id)
-    return frozenset(each.section for each in marks if review.section_hashes.get(each.section) == each.section_hash)
+    return frozenset(
+        viewed_section.section
+        for viewed_section in marks
+        if review.section_hashes.get(viewed_section.section) == viewed_section.section_hash
+    )
 
 
 def mark(review: Review, section: str, *, is_viewed: bool, by: Person) -> None:
     """Mark a section of this round as viewed, or remove the mark."""
     if section not in SECTIONS:
         raise Invalid([Problem("section", "is not a section of a design record", "Choose one of its sections.")])
-    place: dict[str, Any] = {"person": by, "revision_id": review.revision_id, "section": section}
+    lookup: dict[str, Any] = {"person": by, "revision_id": review.revision_id, "section": section}
     if is_viewed:
-        known = {"section_hash": review.section_hashes[section]}
-        ViewedSection.objects.update_or_create(**place, defaults=known)
+        defaults = {"section_hash": review.section_hashes[section]}
+        ViewedSection.objects.update_or_create(**lookup, defaults=defaults)
     else:
-        ViewedSection.objects.filter(**place).delete()
+        ViewedSection.objects.filter(**lookup).delete()

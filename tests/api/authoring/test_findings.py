@@ -33,7 +33,7 @@ def feeds(catalog: Any, ann: Person) -> list[Integration]:
 
 def test_the_landscape_is_told_with_both_sides(feeds: list[Integration], client_of_ann: CheckedClient) -> None:
     assert client_of_ann.get(ALL).json() == {"taken_at": None, "items": [], "next": None, "previous": None}
-    surveys.take()
+    surveys.run()
     told = client_of_ann.get(ALL).json()
     assert told["taken_at"]
     assert told["items"] == [

@@ -218,7 +218,7 @@ def test_findings_say_what_the_rules_say(draft: Revision, client_of_ann: Checked
     told = client_of_ann.get(f"{DRAFT}/findings").json()
     assert told["etag"] == draft.etag
     assert [(each["code"], each["severity"], each["path"]) for each in told["items"]] == [
-        (each.code, each.severity, each.path) for each in revisions.findings(draft)
+        (each.code, each.severity, each.path) for each in revisions.list_findings(draft)
     ]
 
 

@@ -123,7 +123,7 @@ def test_a_system_that_left_is_not_served_an_older_release(
     draft = revisions.start_draft(approved, by=ann)
     document = json.loads(json.dumps(draft.document).replace("order-service", "basket"))
     saved = revisions.save(draft, document, by=ann, if_match=draft.etag)
-    problems = [each for each in revisions.findings(saved) if each.severity != "hint"]
+    problems = [each for each in revisions.list_findings(saved) if each.severity != "hint"]
     notes = {each.key: "It is a test." for each in problems}
     sign(submitting.submit(saved, by=ann, if_match=saved.etag, change_note="Orders leave", justifications=notes))
     assert service.get(ADDRESS).status_code == 404

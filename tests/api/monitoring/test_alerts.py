@@ -39,7 +39,7 @@ def message(*alerts: dict[str, Any]) -> dict[str, Any]:
 def checked(integration: Integration) -> str:
     assert integration.in_force is not None
     place = Environment.objects.select_related("promoted_from").get(slug="production")
-    checks = release_checks.of_release(integration, integration.in_force, place)
+    checks = release_checks.check_release(integration, integration.in_force, place)
     return next(each.state for each in checks if each.name == "alerts")
 
 

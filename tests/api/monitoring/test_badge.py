@@ -28,7 +28,7 @@ def read(url: str) -> str:
 def test_it_says_whether_the_newest_version_can_be_released(
     approved: Integration, catalog: Catalog, oncall: Person
 ) -> None:
-    url = badges.url(approved.slug, "production")
+    url = badges.build_url(approved.slug, "production")
     assert read(url) == "Production: 1.0 can be released"
     patch = {"contracts": {"payments-api": {"timeouts": {"read_ms": 900}}}}
     overrides.begin(approved, catalog.environments["production"], patch=patch, reason="x", minutes=15, by=oncall)
@@ -39,7 +39,7 @@ def test_it_says_whether_the_newest_version_can_be_released(
 
 @pytest.mark.parametrize("place", ["staging", "production"])
 def test_a_key_only_opens_its_own_badge(approved: Integration, place: str) -> None:
-    key = urlsplit(badges.url("another", place)).query
+    key = urlsplit(badges.build_url("another", place)).query
     assert Client().get(f"/api/v1/integrations/{approved.slug}/badges/{place}.svg?{key}").status_code == 404
 
 

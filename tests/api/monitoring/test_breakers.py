@@ -8,7 +8,7 @@ from django.utils import timezone
 
 from registry.models import Integration, TrafficMinute
 from registry.services.live import instances
-from registry.services.live.instances import Breaker, BreakerState, Reported
+from registry.services.live.instances import Breaker, BreakerState, IntegrationReport
 from tests.api.monitoring.test_metrics import numbers
 from tests.landscape import Catalog
 
@@ -25,7 +25,7 @@ def report(catalog: Catalog, instance: str, state: BreakerState, *, state_minute
         instance=instance,
         sdk="python",
         started_at=breaker.since,
-        integrations={"orders-to-payments": Reported(release=1, breakers={"payments-api": breaker})},
+        integrations={"orders-to-payments": IntegrationReport(release=1, breakers={"payments-api": breaker})},
         now=reported_at,
     )
 

@@ -107,5 +107,5 @@ def test_an_open_circuit_breaker_notifies_the_receiver_and_prevents_a_release(
     ) as settings.PROMETHEUS_URL:
         report_until("open", alert="firing", release_check="failed")
         metric = MONITORING["metrics"][0]["name"]
-        assert prometheus.current_values(approved.slug, [metric, "unknown"]) == {(metric, "production"): 1}
+        assert prometheus.fetch_current_values(approved.slug, [metric, "unknown"]) == {(metric, "production"): 1}
         report_until("closed", alert="resolved", release_check="passed")

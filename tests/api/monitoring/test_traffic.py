@@ -9,7 +9,7 @@ from django.utils import timezone
 from registry.models import Integration
 from registry.models.instances import LATENCY_BUCKETS_MS
 from registry.services.live import instances
-from registry.services.live.instances import Breaker, BreakerState, Counters, Reported
+from registry.services.live.instances import Breaker, BreakerState, Counters, IntegrationReport
 from tests.api.monitoring.test_metrics import numbers
 from tests.landscape import Catalog
 
@@ -19,7 +19,7 @@ PLACE = "contract=payments-api,environment=production,integration=orders-to-paym
 def report(catalog: Catalog, state: BreakerState, instance: str = "one", **counted: int) -> None:
     now = timezone.now()
     latency = (4, *[0] * (len(LATENCY_BUCKETS_MS) - 1), 1, 40_000)
-    told = Reported(
+    told = IntegrationReport(
         release=1,
         breakers={name: Breaker(state, now) for name in ("payments-api", "invented")},
         counters={"payments-api": Counters(**counted, latency=latency)},

@@ -25,7 +25,7 @@ def count_waiting(client: Client) -> float | None:
     """Return the metric, which must be the number on the monitoring page."""
     ledger.check()
     waiting = numbers(client).get(GAUGE)
-    rows = current.by_environment(Integration.objects.get())
+    rows = current.load_by_environment(Integration.objects.get())
     assert [row.dead_letters for row in rows if row.environment.slug == "production"] == [waiting]
     return waiting
 

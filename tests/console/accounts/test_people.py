@@ -37,7 +37,7 @@ def test_an_invited_person_chooses_a_password_and_has_their_access(client, ada, 
     assert is_signed_in(client)
     assert Client().get(link).status_code == 410
     expected = {"groups": ["architects"], "teams": ["checkout", "payments"], "leads": ["payments"], "is_external": True}
-    assert people.access_of(Person.objects.get(username="nina")).for_log() == expected
+    assert people.get_access(Person.objects.get(username="nina")).to_event_data() == expected
     assert logged() == ["invited", "invitation_accepted", "signed_in"]
 
 

@@ -65,7 +65,7 @@ def start_signing(client: Client, review) -> httpx.URL:
 
 
 def access() -> list[Any]:
-    return list(people.access_of(Person.objects.get(username="sam")).for_log().values())
+    return list(people.get_access(Person.objects.get(username="sam")).to_event_data().values())
 
 
 def test_groups_decide_about_the_roles_and_teams_that_are_mapped(provider, catalog):

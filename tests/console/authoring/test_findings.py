@@ -37,7 +37,7 @@ def pair(integration: Integration, ann: Person) -> Integration:
 
 
 def test_a_finding_names_and_links_both_sides(by_ann: Client, pair: Integration) -> None:
-    surveys.take()
+    surveys.run()
     page = by_ann.get(FINDINGS)
     assert "5 attempts × 3 = 15 calls reach payment-service at worst: shop → order-service → payment-service." in text(
         page
@@ -51,7 +51,7 @@ def test_a_finding_names_and_links_both_sides(by_ann: Client, pair: Integration)
 
 
 def test_findings_are_narrowed_by_rule_and_severity(by_ann: Client, pair: Integration) -> None:
-    surveys.take()
+    surveys.run()
     assert "15 calls reach" in text(by_ann.get(FINDINGS, {"rule": "chain-retries", "severity": "warning"}))
     none = by_ann.get(FINDINGS, {"rule": "chain-circle"})
     assert "No matching findings" in text(none)
@@ -62,7 +62,7 @@ def test_before_and_after_the_first_look_the_page_says_what_it_waits_for(
     by_ann: Client, integration: Integration
 ) -> None:
     assert "Not checked yet" in text(by_ann.get(FINDINGS))
-    surveys.take()
+    surveys.run()
     assert "No findings" in text(by_ann.get(FINDINGS))
 
 
@@ -70,7 +70,7 @@ def test_long_lists_of_findings_go_page_by_page(by_ann: Client, catalog: landsca
     for number in range(104):
         topic = {"name": f"topic-{number // 2}", "broker": "kafka", "partitions": 1 + number % 2}
         integrations.create(name=f"Feed {number}", slug=f"feed-{number}", document={"topics": [topic]}, by=ann)
-    surveys.take()
+    surveys.run()
     first = by_ann.get(FINDINGS).context["page"]
     second = by_ann.get(FINDINGS, {"cursor": first.next}).context["page"]
     assert (len(first.rows), len(second.rows), second.next) == (50, 2, "")
@@ -121,7 +121,7 @@ def test_every_rule_is_explained_part_by_part_in_one_group() -> None:
 
 
 def test_a_rules_page_says_where_it_was_found(by_ann: Client, pair: Integration) -> None:
-    surveys.take()
+    surveys.run()
     page = by_ann.get(reverse("rule", args=["chain-retries"]))
     assert "Orders to payments" in text(page)
     assert 'href="/findings/?rule=chain-retries"' in markup(page)

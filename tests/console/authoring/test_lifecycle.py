@@ -66,12 +66,12 @@ def test_the_page_says_which_instances_still_follow_it(client: Client, ann, appr
             instance=name,
             sdk="test",
             started_at=datetime(2026, 1, 1, tzinfo=UTC),
-            integrations={approved.slug: instances.Reported(release=1)},
+            integrations={approved.slug: instances.IntegrationReport(release=1)},
         )
-    [use] = lifecycle.uses(approved)
+    [use] = lifecycle.list_uses(approved)
     assert (use.system, use.environment, use.instances) == ("Order Service", "Production", 2)
     assert "<strong>2 instances</strong>" in client.get(WHERE).content.decode()
-    assert lifecycle.uses(approved, now=timezone.now() + 2 * lifecycle.RECENTLY) == []
+    assert lifecycle.list_uses(approved, now=timezone.now() + 2 * lifecycle.RECENT_USE_WINDOW) == []
 
 
 def told(kind: str) -> set[str]:
@@ -107,8 +107,8 @@ def test_a_critical_integration_is_retired_by_two_people(client: Client, ann, zo
 def test_a_critical_integration_stays_where_the_request_is_ended(ann, zoe, cora, critical, who: str) -> None:
     lifecycle.retire(critical, by=ann, reason="Replaced.")
     with pytest.raises(NotAllowed):
-        lifecycle.keep(critical, by=cora)
-    lifecycle.keep(critical, by={"ann": ann, "zoe": zoe}[who])
+        lifecycle.decline_retirement(critical, by=cora)
+    lifecycle.decline_retirement(critical, by={"ann": ann, "zoe": zoe}[who])
     critical.refresh_from_db()
     assert (critical.state, critical.retirement_requested_at, critical.retirement_reason) == ("active", None, "")
     with pytest.raises(Conflict):

@@ -6,7 +6,7 @@ from typing import Any
 import pytest
 from django.test import Client
 
-from registry.models import Integration, Person, version_of
+from registry.models import Integration, Person, to_version
 from registry.services.authoring import revisions
 from registry.services.monitoring import scenario_results
 from registry.services.monitoring.scenario_results import Reported
@@ -38,7 +38,7 @@ def test_each_scenario_shows_its_result_for_the_version_on_the_page(
     assert [words(each) for each in shown(client, ann)] == ["Not checked", "Not checked"]
     assert approved.in_force
     results = [Reported(PAID, "passed"), Reported(FAILS, "failed", "<script>alert(1)</script>", RUN)]
-    scenario_results.report(approved, version_of(approved.in_force), results, by=ann)
+    scenario_results.report(approved, to_version(approved.in_force), results, by=ann)
     paid, failed = shown(client, ann)
     assert words(paid).startswith("Passed") and words(failed).startswith("Failed")
     assert all("<svg" in each and "<time" in each for each in (paid, failed))

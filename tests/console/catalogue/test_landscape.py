@@ -13,7 +13,7 @@ from django.urls import reverse
 from console.catalogue import landscape_map as maps
 from registry.exporters.landscape import build_layout_request
 from registry.models import Integration, Person
-from registry.models.landscape import Wanted
+from registry.models.landscape import MapFilters
 from registry.services.authoring import integrations
 from registry.services.operations import deploy_checks
 from tests.console.browsing import text
@@ -166,7 +166,7 @@ def test_teams_are_counted_once_a_minute(
 
 
 def test_a_map_is_arranged_once_for_all_who_look_at_it(told: Integration) -> None:
-    shown = maps.shown(Wanted(), "")
+    shown = maps.shown(MapFilters(), "")
     first = maps.drawn(shown, maps.address)
     key = f"landscape:layout:{maps._digest(build_layout_request(shown.graph))}"
     kept = cache.get(key)

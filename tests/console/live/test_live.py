@@ -13,7 +13,7 @@ from registry.models import Environment, Integration, Override, Person, Release,
 from registry.services.authoring import revisions
 from registry.services.catalogue import entries as catalogs
 from registry.services.live import instances, overrides, releases
-from registry.services.live.instances import Breaker, Counters, Refused, Reported
+from registry.services.live.instances import Breaker, Counters, IntegrationReport, Refusal
 from tests import landscape
 from tests.console.browsing import form, text
 from tests.registry.services.live.test_overrides import PATCH, approve_next
@@ -44,7 +44,7 @@ def said(approved: Integration, catalog: landscape.Catalog) -> Any:
             instance=name,
             sdk="python 0.1",
             started_at=now - timedelta(seconds=20),
-            integrations={SLUG: Reported(**given)},
+            integrations={SLUG: IntegrationReport(**given)},
             now=now,
         )
 
@@ -63,7 +63,7 @@ def test_each_instance_stands_where_it_says_and_none_is_green_that_is_silent_or_
 ) -> None:
     said("a", release=2, content_hash=second.content_hash)
     said("b", release=1)
-    said("c", release=1, refused=Refused(2, "total_ms is odd"))
+    said("c", release=1, refused=Refusal(2, "total_ms is odd"))
     said("d", timedelta(minutes=4), release=2)
     said("e")
     said("f", release=2, content_hash="0" * 64)
@@ -248,7 +248,7 @@ def test_a_release_says_how_it_differs_from_the_one_before(
     assert "payments-api : is forced open" in forced
     back = text(client.get(reverse("releases-diff", args=[SLUG]) + "?environment=production&from=3&to=2"))
     assert "no longer forced open" in back
-    assert releases.in_force(approved, production) is not None
+    assert releases.get_in_force(approved, production) is not None
 
 
 def test_a_release_is_checked_before_it_is_made(approved: Integration, browse: Any, ann: Person, zoe: Person) -> None:

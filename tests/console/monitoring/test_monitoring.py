@@ -18,7 +18,7 @@ def test_unknown_values_are_shown_as_unknown(approved: Integration, client: Clie
     client.force_login(mallory)
     page = client.get(PAGE).content.decode()
     now = page[page.index('id="now"') : page.index('id="checks"')]
-    assert now.count("Unknown") == 8 * len(current.by_environment(approved))
+    assert now.count("Unknown") == 8 * len(current.load_by_environment(approved))
     for each in RENDERINGS:
         url = f"/api/v1/integrations/orders-to-payments/monitoring/{each.name}"
         assert f'href="{url}"' in page
@@ -36,7 +36,7 @@ def test_errors_are_a_share_of_all_calls(approved: Integration, catalog: Catalog
             failures=15,
             rejected=10,
         )
-    found = {each.environment.slug: each for each in current.by_environment(approved)}
+    found = {each.environment.slug: each for each in current.load_by_environment(approved)}
     assert (found["staging"].calls, found["staging"].error_percent) == (90, 25)
     assert isinstance(found["staging"].calls, int), "whole numbers are shown with separators"
     assert (found["production"].calls, found["production"].error_percent) == (None, None)

@@ -74,7 +74,7 @@ def test_the_evidence_is_taken_away_as_one_file(by_mallory: Client, approved: In
     assert answer["Content-Disposition"] == 'attachment; filename="evidence-orders-to-payments-1.0.zip"'
     with zipfile.ZipFile(BytesIO(answer.content)) as archive:
         assert archive.testzip() is None
-        assert f"{evidence.folder(review)}/check.py" in archive.namelist()
+        assert f"{evidence.build_folder_name(review)}/check.py" in archive.namelist()
 
 
 @pytest.mark.parametrize("asked", ["?review=999999", "?review=x", "?review=99999999999999999999"])

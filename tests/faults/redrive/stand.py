@@ -111,7 +111,7 @@ def furnish(topics: Sequence[str] = (TOPIC,)) -> None:
     roles = {"author": ann, "consumer_lead": people["cora"], "provider_lead": people["paul"], "platform": people["ivy"]}
     made = integrations.create(name="Orders", slug="orders-to-payments", document=design(topics), by=ann)
     assert made.current
-    reasons = {each.key: "For the trial." for each in revisions.findings(made.current)}
+    reasons = {each.key: "For the trial." for each in revisions.list_findings(made.current)}
     review = submitting.submit(
         made.current, by=ann, if_match=made.current.etag, change_note="First", justifications=reasons
     )

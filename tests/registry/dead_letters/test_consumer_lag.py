@@ -49,7 +49,7 @@ def test_groups_of_records_in_force_are_counted_and_published(
         slug="streams", environment=production, kind="redis-streams", url=settings.REDIS_URL, by=ada
     )
     assert counted() == {"payment-workers": 3, "unknown": None}
-    lags = {each.environment.slug: each.consumer_lag for each in current.by_environment(approved)}
+    lags = {each.environment.slug: each.consumer_lag for each in current.load_by_environment(approved)}
     assert lags == {"local": None, "staging": None, "production": 3}
     labels = f'consumer_group="payment-workers",environment="production",integration="{approved.slug}",topic="{TOPIC}"'
     assert f"registry_consumer_lag{{{labels}}} 3.0" in client.get("/metrics").content.decode()

@@ -49,7 +49,7 @@ def found(source: DeadLetterSource, **asked: Any) -> list[DeadLetter]:
 def test_letters_are_found_by_whatever_is_known_of_them(
     source: DeadLetterSource, approved: Integration, ops: Person, monkeypatch: pytest.MonkeyPatch, nearby: int
 ) -> None:
-    monkeypatch.setattr(pages, "NEARBY", nearby)
+    monkeypatch.setattr(pages, "MAX_SCANNED_ROWS", nearby)
     now = timezone.now()
     told: dict[str, Any] = {
         "error_class": "HolidayError",
@@ -127,7 +127,7 @@ def test_the_words_of_a_letter_follow_it_and_not_its_state(source: DeadLetterSou
 def test_neither_the_common_nor_the_rare_is_found_by_reading_all(
     source: DeadLetterSource, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(pages, "NEARBY", 100)
+    monkeypatch.setattr(pages, "MAX_SCANNED_ROWS", 100)
     with database.as_owner() as cursor:
         for statement in (fill.GROUP, fill.LETTERS, "ANALYZE registry_deadletter, registry_letterwords"):
             cursor.execute(statement, {"source": source.pk, "groups": 50, "first": 1, "last": 3_000})

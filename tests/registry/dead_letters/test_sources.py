@@ -258,7 +258,7 @@ def test_what_counts_is_the_design_served_where_the_source_lies(
         release_policy="promote", promoted_from=ahead.broker.environment
     )
     approve_next(Integration.objects.get(pk=approved.pk), ann, sign, None, idempotent=True)
-    here, ahead = (DeadLetterSource.objects.placed().get(pk=each.pk) for each in (here, ahead))
+    here, ahead = (DeadLetterSource.objects.with_related().get(pk=each.pk) for each in (here, ahead))
     assert (told(here), told(ahead)) == (("hold", "hold and ask"), ("resend", "once within window"))
     second = "the design does not state that processing a message twice is safe"
     assert [second_because(route_of(each), 1, 0, by=ann) for each in (here, ahead)] == [second, ""]

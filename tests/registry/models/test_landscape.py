@@ -7,7 +7,14 @@ import pytest
 
 from registry.exporters.landscape import System
 from registry.models import Integration, Person
-from registry.models.landscape import MAX_NEAR, Wanted, agreements, agreements_near, catalogued, uses_between_teams
+from registry.models.landscape import (
+    MAX_NEAR,
+    MapFilters,
+    count_uses_between_teams,
+    list_agreements,
+    list_agreements_near,
+    list_catalog_systems,
+)
 from registry.services.authoring import integrations
 from tests import landscape
 
@@ -45,7 +52,7 @@ def slugs(found: list[Any]) -> list[str]:
 
 def test_each_integration_comes_with_all_it_names(make: Make) -> None:
     make("shop", "stock", events=True, criticality="high")
-    [found] = agreements(Wanted(), 10)
+    [found] = list_agreements(MapFilters(), 10)
     assert (found.state, found.criticality) == ("proposed", "high")
     assert [(each.role, each.system, each.team) for each in found.parties] == [
         ("consumer", "shop", "team-shop"),
@@ -60,7 +67,7 @@ def test_what_is_in_force_is_drawn_rather_than_the_draft_after_it(approved: Inte
 
     draft = revisions.start_draft(approved, by=ann)
     revisions.save_section(draft, "contracts", [], by=ann, if_match=draft.etag)
-    [found] = agreements(Wanted(), 10)
+    [found] = list_agreements(MapFilters(), 10)
     assert [(each.consumer, each.provider) for each in found.contracts] == [("order-service", "payment-service")]
 
 
@@ -80,24 +87,24 @@ def test_what_is_in_force_is_drawn_rather_than_the_draft_after_it(approved: Inte
 def test_only_what_is_wanted_is_on_the_map(make: Make, wanted: dict[str, str], expected: list[str]) -> None:
     make("a", "b", type="synchronous", criticality="low")
     make("b", "c", criticality="high")
-    assert sorted(slugs(agreements(Wanted(**wanted), 10))) == expected
+    assert sorted(slugs(list_agreements(MapFilters(**wanted), 10))) == expected
 
 
 def test_what_is_served_somewhere_can_be_asked_for(approved: Integration) -> None:
-    assert slugs(agreements(Wanted(environment="production"), 10)) == ["orders-to-payments"]
+    assert slugs(list_agreements(MapFilters(environment="production"), 10)) == ["orders-to-payments"]
 
 
 def test_more_than_can_be_drawn_is_not_read(make: Make) -> None:
     make("a", "b")
     make("b", "c")
-    assert agreements(Wanted(), 1) == []
+    assert list_agreements(MapFilters(), 1) == []
 
 
 def test_around_a_system_come_those_that_need_it_step_by_step_and_what_it_needs(make: Make) -> None:
     for pair in ("ab", "bc", "cd", "xy"):
         make(*pair)
     make("e", "b", events=True)
-    found, is_whole = agreements_near("c", Wanted())
+    found, is_whole = list_agreements_near("c", MapFilters())
     assert (sorted(slugs(found)), is_whole) == (["a-to-b", "b-to-c", "c-to-d", "e-to-b"], True)
 
 
@@ -108,13 +115,13 @@ def test_where_no_events_are_told_a_topics_readers_are_the_consumers(make: Make,
     }
     integrations.create(name="Told", slug="told", document=document, by=ann)
     make("app", "mail")
-    assert sorted(slugs(agreements_near("shop", Wanted())[0])) == ["app-to-mail", "told"]
+    assert sorted(slugs(list_agreements_near("shop", MapFilters())[0])) == ["app-to-mail", "told"]
 
 
 def test_a_circle_ends(make: Make) -> None:
     for pair in ("ab", "bc", "ca"):
         make(*pair)
-    assert sorted(slugs(agreements_near("a", Wanted())[0])) == ["a-to-b", "b-to-c", "c-to-a"]
+    assert sorted(slugs(list_agreements_near("a", MapFilters())[0])) == ["a-to-b", "b-to-c", "c-to-a"]
 
 
 def test_the_number_of_statements_depends_on_steps_and_not_on_how_many_there_are(
@@ -122,15 +129,15 @@ def test_the_number_of_statements_depends_on_steps_and_not_on_how_many_there_are
 ) -> None:
     make("a", "b")
     with django_assert_num_queries(5):
-        agreements(Wanted(), 100)
+        list_agreements(MapFilters(), 100)
     with django_assert_num_queries(8):
-        agreements_near("b", Wanted())
+        list_agreements_near("b", MapFilters())
     for number in range(20):
         make(f"a-{number}", "b")
     with django_assert_num_queries(5):
-        agreements(Wanted(), 100)
+        list_agreements(MapFilters(), 100)
     with django_assert_num_queries(8):
-        agreements_near("b", Wanted())
+        list_agreements_near("b", MapFilters())
 
 
 def test_so_much_is_looked_at_and_no_more(make: Make, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -138,12 +145,12 @@ def test_so_much_is_looked_at_and_no_more(make: Make, monkeypatch: pytest.Monkey
     monkeypatch.setattr("registry.models.landscape.MAX_NEAR", 2)
     for each in "abcd":
         make(each, "hub")
-    found, is_whole = agreements_near("hub", Wanted())
+    found, is_whole = list_agreements_near("hub", MapFilters())
     assert (len(found), is_whole) == (2, False)
 
 
 def test_the_catalog_says_names_and_teams(catalog: landscape.Catalog) -> None:
-    found = catalogued({"order-service", "unknown"})
+    found = list_catalog_systems({"order-service", "unknown"})
     assert found == [System("order-service", "Order Service", "checkout", catalog.teams["checkout"].name)]
 
 
@@ -151,7 +158,7 @@ def test_uses_are_counted_between_teams_by_the_catalog_else_by_the_record(make: 
     make("a", "b")
     make("a", "c", events=True)
     make("order-service", "b")
-    counted, names = uses_between_teams(Wanted())
+    counted, names = count_uses_between_teams(MapFilters())
     assert sorted(counted) == [
         ("checkout", "payments", 1),
         ("checkout", "team-b", 1),

@@ -10,7 +10,7 @@ from django.db import connection
 from django.utils import timezone
 
 from registry.errors import Invalid
-from registry.models import Contribution, Event, Integration, Page, Person, inbox, keyset
+from registry.models import Contribution, Event, Integration, Page, Person, inbox, paginate
 from registry.services.authoring import integrations, revisions
 from registry.services.review import submitting
 from tests import landscape
@@ -31,7 +31,7 @@ def many(ann: Person) -> list[Integration]:
 def walk(order: str, size: int) -> list[list[str]]:
     pages, cursor = [], ""
     while True:
-        page = keyset(Integration.objects.all(), order=order, cursor=cursor, size=size)
+        page = paginate(Integration.objects.all(), order=order, cursor=cursor, size=size)
         pages.append([row.slug for row in page.rows])
         if not page.next:
             return pages
@@ -66,17 +66,17 @@ def test_going_back_shows_the_page_one_came_from(many: list[Integration], order:
 @pytest.mark.django_db
 def test_a_made_up_cursor_is_refused(cursor: str) -> None:
     with pytest.raises(Invalid):
-        keyset(Integration.objects.all(), order="name", cursor=cursor)
+        paginate(Integration.objects.all(), order="name", cursor=cursor)
 
 
 def test_a_cursor_of_another_order_is_refused(many: list[Integration]) -> None:
     with pytest.raises(Invalid):
-        keyset(Integration.objects.all(), order="-id", cursor=_page("name", "").next)
+        paginate(Integration.objects.all(), order="-id", cursor=_page("name", "").next)
 
 
 @pytest.mark.django_db
 def test_an_empty_list_has_one_empty_page() -> None:
-    assert keyset(Integration.objects.all(), order="name") == Page([])
+    assert paginate(Integration.objects.all(), order="name") == Page([])
 
 
 @pytest.mark.parametrize(
@@ -140,13 +140,13 @@ def test_my_drafts_are_those_i_began_or_wrote_in(
 ) -> None:
     ada.groups.add(landscape.group_of("lead-architects"))
     with django_assert_num_queries(1):
-        assert [each.version for each in inbox.drafts(ann, limit=9)] == ["0.1"]
-    assert inbox.drafts(ada, limit=9) == []
+        assert [each.version for each in inbox.list_drafts(ann, limit=9)] == ["0.1"]
+    assert inbox.list_drafts(ada, limit=9) == []
     draft = revisions.save_section(draft, "sla", {"rto": "PT4H"}, by=ada, if_match=draft.etag)
-    assert [each.slug for each in inbox.drafts(ada, limit=9)] == [draft.integration.slug]
-    assert inbox.drafts(mallory, limit=9) == []
+    assert [each.slug for each in inbox.list_drafts(ada, limit=9)] == [draft.integration.slug]
+    assert inbox.list_drafts(mallory, limit=9) == []
     submitting.submit(draft, by=ann, if_match=draft.etag, change_note="x")
-    assert inbox.drafts(ann, limit=9) == []
+    assert inbox.list_drafts(ann, limit=9) == []
 
 
 def test_the_trail_is_filtered(integration: Integration, ann: Person) -> None:
@@ -160,7 +160,7 @@ def test_the_trail_is_filtered(integration: Integration, ann: Person) -> None:
 
 
 def _page(order: str, cursor: str) -> Page[Integration]:
-    return keyset(Integration.objects.all(), order=order, cursor=cursor, size=4)
+    return paginate(Integration.objects.all(), order=order, cursor=cursor, size=4)
 
 
 @pytest.mark.parametrize(
@@ -176,13 +176,13 @@ def _page(order: str, cursor: str) -> Page[Integration]:
 )
 def test_a_cursor_with_a_value_no_row_has_is_refused(many: list[Integration], order: str, value: Any) -> None:
     with pytest.raises(Invalid):
-        list(keyset(Integration.objects.all(), order=order, cursor=cursor_of(order, value)).rows)
+        list(paginate(Integration.objects.all(), order=order, cursor=cursor_of(order, value)).rows)
 
 
 @pytest.mark.parametrize("value", ["0001-01-01T00:00:00+23:59", "9999-12-31T23:59:59-23:59", "2020-01-01T00:00:00"])
 def test_a_cursor_with_any_moment_breaks_nothing(many: list[Integration], value: str) -> None:
     with contextlib.suppress(Invalid):
-        keyset(Integration.objects.all(), order="updated_at", cursor=cursor_of("updated_at", value))
+        paginate(Integration.objects.all(), order="updated_at", cursor=cursor_of("updated_at", value))
 
 
 def cursor_of(order: str, value: Any) -> str:
@@ -201,7 +201,7 @@ def told(*acts: tuple[str, Person, str]) -> None:
 
 
 def folded() -> list[tuple[str, str, int]]:
-    rows = keyset(Event.objects.listing().folded(), order="-id").rows
+    rows = paginate(Event.objects.listing().collapse_saves(), order="-id").rows
     return [(row.kind, row.actor_name, getattr(row, "saves", 0)) for row in rows]
 
 
@@ -222,13 +222,13 @@ def test_saves_of_one_person_in_a_row_are_told_as_one(ann: Person, zoe: Person) 
 def test_folded_pages_lead_on_without_gaps_or_repeats(ann: Person, zoe: Person) -> None:
     for turn in range(30):
         told(*[("revision.saved", (ann, zoe)[turn % 2], "0.1")] * (turn % 4 + 1))
-    whole = [row.pk for row in Event.objects.listing().folded()]
+    whole = [row.pk for row in Event.objects.listing().collapse_saves()]
     pages, cursor = [], ""
     while True:
-        page = keyset(Event.objects.listing().folded(), order="-id", cursor=cursor, size=7)
+        page = paginate(Event.objects.listing().collapse_saves(), order="-id", cursor=cursor, size=7)
         pages += [row.pk for row in page.rows]
         cursor = page.next
         if not cursor:
             break
     assert (pages, len(whole)) == (whole, 30)
-    assert sum(getattr(row, "saves", 0) for row in Event.objects.listing().folded()) == Event.objects.count()
+    assert sum(getattr(row, "saves", 0) for row in Event.objects.listing().collapse_saves()) == Event.objects.count()

@@ -11,9 +11,9 @@ import pytest
 from django.db import connection
 from django.utils import timezone
 
-from registry.models import NOBODY, Integration, Person, keyset_values
+from registry.models import NOBODY, Integration, Person, paginate_values
 from registry.models import topics as described
-from registry.models.topics import declarations, event_declarations
+from registry.models.topics import list_declarations, list_event_declarations
 from tests import database
 
 LONG = "integration|revision|indexed[a-z]*|tagging"
@@ -89,15 +89,15 @@ def test_an_order_has_an_index_and_nothing_is_sorted(many: None, order: str, sig
     "asked", [{}, {"q": "orders"}, {"producer": "order-service"}, {"kind": "queue", "broker": "x"}], ids=str
 )
 def test_topics_are_found_by_index(many: None, asked: dict[str, str]) -> None:
-    assert read_whole(described.topics(**asked).order_by("name").values("name").distinct()[:51]) == set()
+    assert read_whole(described.filter_topics(**asked).order_by("name").values("name").distinct()[:51]) == set()
 
 
 @pytest.mark.parametrize("asked", [{}, {"q": "orders"}, {"publisher": "x"}, {"consumer": "x"}], ids=str)
 def test_events_are_found_by_index(many: None, asked: dict[str, str]) -> None:
-    assert read_whole(described.events(**asked).order_by("type").values("type").distinct()[:51]) == set()
+    assert read_whole(described.filter_events(**asked).order_by("type").values("type").distinct()[:51]) == set()
 
 
 def test_pages_of_names_that_are_none_are_empty(db: None) -> None:
-    assert keyset_values(described.topics(), field="name").rows == []
-    assert declarations("x") == []
-    assert event_declarations("x") == []
+    assert paginate_values(described.filter_topics(), field="name").rows == []
+    assert list_declarations("x") == []
+    assert list_event_declarations("x") == []

@@ -63,7 +63,7 @@ def test_what_could_not_be_delivered_is_tried_again_later_and_longer(settings: A
 @pytest.mark.django_db
 def test_waits_end_at_an_hour() -> None:
     now = timezone.now()
-    assert outbox._next_attempt(now, 10_000) == now + timedelta(hours=1)
+    assert outbox._compute_next_attempt(now, 10_000) == now + timedelta(hours=1)
 
 
 @pytest.mark.django_db
@@ -84,12 +84,12 @@ def test_a_bell_that_cannot_be_rung_stops_nothing(
     settings: Any, django_capture_on_commit_callbacks: Callable[..., Any]
 ) -> None:
     settings.CELERY_BROKER_URL = "redis+socket:///nowhere.sock"
-    outbox._doorbell.cache_clear()
+    outbox._get_sender_app.cache_clear()
     try:
         with django_capture_on_commit_callbacks(execute=True):
             outbox.put("mail", LETTER)
     finally:
-        outbox._doorbell.cache_clear()
+        outbox._get_sender_app.cache_clear()
     assert OutboxMessage.objects.count() == 1
 
 

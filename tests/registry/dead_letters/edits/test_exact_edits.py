@@ -12,7 +12,7 @@ from registry.dead_letters.edits import edit_diff, validation
 from registry.dead_letters.masking import Mask
 from registry.dead_letters.payloads import Opened
 from registry.errors import Invalid
-from registry.services.text import Reading
+from registry.services.text import Validator
 
 NUMBERS = ("12345678901234567.89", "19.90", "1.234567890123456789", "1E+2", "-0", "1e-400", "18446744073709551615")
 BODY = (
@@ -26,7 +26,7 @@ VALUES = st.recursive(
 
 
 def edit(before: bytes, old: str, new: str, *masked: str) -> bytes:
-    displayed, reading = masking.shown(Opened(before), masked).body, Reading()
+    displayed, reading = masking.shown(Opened(before), masked).body, Validator()
     assert old in displayed
     after = validation.body(reading, before, displayed.replace(old, new), Mask(masked), False)
     reading.done()
@@ -82,7 +82,7 @@ def test_a_rewritten_body_has_the_new_value(old: Any, new: Any, indent: int | No
     "label", [("amqp:content_encoding", "ISO-8859-1"), ("content-type", "text/plain; charset=cp1252")]
 )
 def test_utf8_is_not_written_under_another_label(label: tuple[str, str]) -> None:
-    reading = Reading()
+    reading = Validator()
     validation.check_encoding(reading, b"cafe", Opened("café".encode(), (label,)))
     with pytest.raises(Invalid, match="but edits are UTF-8"):
         reading.done()

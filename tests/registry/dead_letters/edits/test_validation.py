@@ -12,7 +12,7 @@ from registry.dead_letters.edits import validation
 from registry.dead_letters.masking import HIDDEN, Mask
 from registry.dead_letters.payloads import Opened
 from registry.errors import Invalid
-from registry.services.text import Reading, browsed
+from registry.services.text import Validator, normalize_like_browser
 
 HOSTILE = st.text(st.sampled_from("ab \t\r\n\x00\x07\x0c\x1b\x7f\x85\u2028\u202e\ufeff\ufffd\U0001f600"), max_size=30)
 VALUES = (
@@ -21,14 +21,14 @@ VALUES = (
 
 
 def body(before: bytes, given: str, *masked: str) -> bytes:
-    reading = Reading()
+    reading = Validator()
     after = validation.body(reading, before, validation.text(given), Mask(masked), False)
     reading.done()
     return after
 
 
 def headers(before: Any, given: Any, *masked: str) -> Any:
-    reading = Reading()
+    reading = Validator()
     after = validation.headers(reading, tuple(before), given, Mask(masked))
     reading.done()
     return list(after)
@@ -36,7 +36,7 @@ def headers(before: Any, given: Any, *masked: str) -> Any:
 
 def as_a_browser(text: str) -> str:
     """Return a textarea's content as a browser sends it, with CRLF line endings."""
-    return browsed(text).replace("\n", "\r\n")
+    return normalize_like_browser(text).replace("\n", "\r\n")
 
 
 @given(HOSTILE)
@@ -55,7 +55,7 @@ def test_headers_nobody_touched_are_what_they_were(before: list[tuple[str, Any]]
 
 @given(HOSTILE.map(lambda text: text.replace("\x00", "")), HOSTILE.map(lambda text: text.replace("\x00", "")))
 def test_a_text_is_what_was_typed(before: str, typed: str) -> None:
-    assert browsed(body(before.encode(), as_a_browser(typed)).decode()) == browsed(typed)
+    assert normalize_like_browser(body(before.encode(), as_a_browser(typed)).decode()) == normalize_like_browser(typed)
 
 
 @pytest.mark.parametrize(

@@ -108,7 +108,7 @@ def driven(job: RedriveJob, *, limit: int = 60) -> RedriveJob:
         idle_rounds = 0 if sending.advance(job.pk, seconds=1) else idle_rounds + 1
         recovery.presume(at=over())
         job.refresh_from_db()
-        if job not in RedriveJob.objects.moving() or idle_rounds == 8:
+        if job not in RedriveJob.objects.needing_worker() or idle_rounds == 8:
             break
     return job
 

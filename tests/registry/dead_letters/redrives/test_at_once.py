@@ -59,7 +59,7 @@ def running(job: RedriveJob) -> RedriveJob:
 def moved_on(job: RedriveJob) -> Callable[[], None]:
     def go_on() -> None:
         deadline = time.monotonic() + 50
-        while time.monotonic() < deadline and RedriveJob.objects.moving().filter(pk=job.pk).exists():
+        while time.monotonic() < deadline and RedriveJob.objects.needing_worker().filter(pk=job.pk).exists():
             sending.advance(job.pk, seconds=0.2)
             # `advance` returns immediately if another worker holds the redrive.
             time.sleep(0.005)

@@ -79,7 +79,7 @@ def test_many_go_in_waves(source: DeadLetterSource, stream: Stream, begun: Begin
     letters = [made.letter(source) for _ in range(20)]
     job = begun(rate_per_minute=600)
     counts = []
-    while RedriveJob.objects.moving().exists():
+    while RedriveJob.objects.needing_worker().exists():
         sending.advance(job.pk)
         counts.append(len(stream.ids()))
         recovery.presume(at=timezone.now() + timedelta(seconds=2))

@@ -32,11 +32,11 @@ def test_every_act_that_is_recorded_has_words_and_no_other_has() -> None:
         found |= set(kinds(tree))
         made |= {path.name for _ in put_together(tree)}
     assert made == MADE.keys()
-    assert found | set().union(*MADE.values()) == event_names.WORDS.keys()
+    assert found | set().union(*MADE.values()) == event_names.LABELS.keys()
 
 
 def test_webhooks_may_ask_for_whatever_becomes_of_dead_letters() -> None:
-    about = {kind for kind in event_names.WORDS if kind.partition(".")[0] in ("letter", "redrive", "source")}
+    about = {kind for kind in event_names.LABELS if kind.partition(".")[0] in ("letter", "redrive", "source")}
     assert about <= announcements.KINDS.keys()
 
 

@@ -42,12 +42,12 @@ def test_an_act_without_a_person_is_the_registry_s() -> None:
 
 def test_python_computes_the_hash_that_the_database_computed(told: Integration) -> None:
     for event in Event.objects.all():
-        assert events.event_hash(event) == event.hash
+        assert events.compute_event_hash(event) == event.hash
 
 
 def test_fields_that_run_together_hash_apart() -> None:
-    assert events.chained_hash("ab", "c") != events.chained_hash("a", "bc")
-    assert events.chained_hash("1:a", "") != events.chained_hash("", "1:a")
+    assert events.hash_fields("ab", "c") != events.hash_fields("a", "bc")
+    assert events.hash_fields("1:a", "") != events.hash_fields("", "1:a")
 
 
 def test_a_whole_trail_has_no_faults(told: Integration) -> None:
@@ -68,7 +68,7 @@ def test_an_event_changed_with_its_hash_is_found(told: Integration, without_trig
     event = Event.objects.get(chain="orders-to-payments", sequence=2)
     event.subject = "forged"
     without_triggers(
-        f"UPDATE registry_event SET subject = 'forged', hash = '{events.event_hash(event)}' WHERE {SECOND}"
+        f"UPDATE registry_event SET subject = 'forged', hash = '{events.compute_event_hash(event)}' WHERE {SECOND}"
     )
     assert faults() == [(3, "does not continue from the event before it")]
 
@@ -102,7 +102,7 @@ def test_a_last_event_that_was_replaced_is_found(told: Integration, without_trig
     event = Event.objects.get(chain="orders-to-payments", sequence=4)
     event.subject = "forged"
     without_triggers(
-        f"UPDATE registry_event SET subject = 'forged', hash = '{events.event_hash(event)}' WHERE id = {event.pk}"
+        f"UPDATE registry_event SET subject = 'forged', hash = '{events.compute_event_hash(event)}' WHERE id = {event.pk}"
     )
     assert faults() == [(4, "is not the last event recorded for this chain")]
 
@@ -132,11 +132,11 @@ def test_details_are_read_back(told: Integration) -> None:
 def test_a_chain_begun_while_the_trail_is_read_is_no_fault(
     told: Integration, ann: Person, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    verdict = events.Verdict
+    verdict = events.VerificationResult
 
-    def once_the_heads_are_read(chains: int) -> events.Verdict:
+    def once_the_heads_are_read(chains: int) -> events.VerificationResult:
         integrations.create(name="Begun meanwhile", slug="begun-meanwhile", by=ann)
         return verdict(chains=chains)
 
-    monkeypatch.setattr(events, "Verdict", once_the_heads_are_read)
+    monkeypatch.setattr(events, "VerificationResult", once_the_heads_are_read)
     assert events.verify().faults == []

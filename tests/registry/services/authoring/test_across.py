@@ -39,7 +39,7 @@ def across_of(integration: Integration) -> list[Finding]:
     fresh = Integration.objects.select_related("current").get(pk=integration.pk)
     assert fresh.current is not None
     fresh.current.integration = fresh
-    return landscapes.findings(fresh.current, fresh.current.record)
+    return landscapes.list_findings(fresh.current, fresh.current.record)
 
 
 @pytest.fixture
@@ -105,7 +105,7 @@ def test_the_index_knows_which_revision_is_compared_through_a_whole_life(
 
 def test_a_draft_that_is_not_saved_yet_is_compared_too(above: Integration, draft: Revision) -> None:
     unsaved = documents.parse(document("payments-api", "order-service", "payment-service", retry={"max_retries": 9}))
-    [found] = [each for each in revisions.found_in(draft, unsaved) if each.code == "chain-retries"]
+    [found] = [each for each in revisions.check_record(draft, unsaved) if each.code == "chain-retries"]
     assert "5 attempts × 10 = 50 calls" in found.message
 
 
@@ -160,9 +160,9 @@ def test_however_many_there_are_the_neighbourhood_is_three_statements(
             more = document("stock-api", "order-service", f"stock-{size}-{number}")
             integrations.create(name=f"Stock {size} {number}", slug=f"stock-{size}-{number}", document=more, by=ann)
         with django_assert_num_queries(3):
-            across.around(own)
+            across.load_landscape(own)
     with django_assert_num_queries(0):
-        across.around(collect_facts(DesignRecord(), Owner("empty")))
+        across.load_landscape(collect_facts(DesignRecord(), Owner("empty")))
 
 
 def test_far_more_than_anybody_could_act_on_is_cut_off_and_said_to_be(
@@ -211,7 +211,7 @@ def test_any_record_is_read_from_the_index_as_it_tells_itself(draft: Revision, r
     draft.integration.save()
     told = collect_facts(kept, Owner("orders-to-payments", "0.1", "draft"))
     elsewhere = collect_facts(kept, Owner("elsewhere", "0.1", "draft"))
-    around = across.around(elsewhere)
+    around = across.load_landscape(elsewhere)
 
     def plain(each: Any) -> dict[str, Any]:
         return asdict(each) | {"path": ""}

@@ -45,19 +45,22 @@ def test_a_change_waits_for_the_review_and_then_becomes_the_next_draft(source, f
     assert (an_hour_later(file_host, PAYMENTS).outcome, Event.objects.count()) == ("unchanged", events)
 
     assert an_hour_later(file_host, stricter).outcome == "changed"
-    assert readiness.of(newest()).verdict.breaking == ["POST /payments: dryRun (query) is now required."]
+    assert readiness.assess(newest()).verdict.breaking == ["POST /payments: dryRun (query) is now required."]
     assert Notice.objects.get(kind="description.changed").person == ann
     an_hour_later(file_host, changed("type: integer", "type: string"))
-    assert not readiness.of(newest()).is_ready
+    assert not readiness.assess(newest()).is_ready
     an_hour_later(file_host, changed("Reserve an", "Hold an"))
     [operation] = newest().record.contracts[0].operations
     assert (newest().version, operation.name, operation.summary) == ("1.1", "create-payment", "Hold an amount")
-    assert readiness.of(newest()).is_ready
+    assert readiness.assess(newest()).is_ready
 
     followed_sources.unfollow(source, by=ann)
     descriptions.remove(newest(), "payments-api", by=ann)
-    assert not Description.objects.of(newest()).exists()
-    assert descriptions.file_of(Description.objects.of(approved).get()) == ("payments-api.zip", zipped(PAYMENTS))
+    assert not Description.objects.for_revision(newest()).exists()
+    assert descriptions.get_file(Description.objects.for_revision(approved).get()) == (
+        "payments-api.zip",
+        zipped(PAYMENTS),
+    )
     with pytest.raises(IntegrityError, match="description_changes_in_drafts_only"):
         Description.objects.filter(revision=approved).delete()
 

@@ -166,7 +166,7 @@ class LifeCycle(RuleBasedStateMachine):
     @rule(by=st.sampled_from(EVERYBODY))
     def submit(self, by: str) -> None:
         draft = self.revision
-        found = revisions.findings(draft)
+        found = revisions.list_findings(draft)
         justified = {each.key: "As agreed." for each in found}
         blocked = any(str(each.severity) == "error" for each in found)
         refused = self.refused(

@@ -28,7 +28,7 @@ def test_a_save_counts_what_the_rules_say(draft: Revision, ann: Person) -> None:
     assert slugs(findings="error") == []
     parties = landscape.document()["parties"][:1]
     draft = revisions.save_section(draft, "parties", parties, by=ann, if_match=draft.etag)
-    said = revisions.findings(draft)
+    said = revisions.list_findings(draft)
     integration = Integration.objects.get()
     of = {severity: [each for each in said if each.severity == severity] for severity in Severity}
     assert of[Severity.ERROR]
@@ -57,7 +57,7 @@ def test_what_was_looked_at_long_ago_is_looked_at_again_without_a_word(approved:
     long_ago = timezone.now() - timedelta(days=2)
     Integration.objects.update(checked_at=long_ago, criticality_rank=0)
     IndexedTopic.objects.all().delete()
-    assert rechecks.recheck(at_most=5) == 1
+    assert rechecks.recheck(limit=5) == 1
     after = Integration.objects.get()
     assert after.checked_at > long_ago
     assert (after.criticality_rank, after.name) == (before.criticality_rank, before.name)
@@ -68,4 +68,4 @@ def test_only_so_many_at_once(draft: Revision, ann: Person) -> None:
     for number in range(3):
         integrations.create(name=f"Feed {number}", slug=f"feed-{number}", by=ann)
     Integration.objects.update(checked_at=timezone.now() - timedelta(days=2))
-    assert [rechecks.recheck(at_most=3) for _ in range(3)] == [3, 1, 0]
+    assert [rechecks.recheck(limit=3) for _ in range(3)] == [3, 1, 0]

@@ -188,8 +188,8 @@ def test_a_change_note_is_asked_for(draft: Revision, ann: Person) -> None:
 
 def test_each_warning_needs_a_justification_that_reviewers_see(draft: Revision, ann: Person) -> None:
     draft = revisions.save(draft, WARNED, by=ann, if_match=draft.etag)
-    warnings = [each for each in revisions.findings(draft) if each.severity == "warning"]
-    errors = [each for each in revisions.findings(draft) if each.severity == "error"]
+    warnings = [each for each in revisions.list_findings(draft) if each.severity == "warning"]
+    errors = [each for each in revisions.list_findings(draft) if each.severity == "error"]
     assert (errors, bool(warnings)) == ([], True)
     with pytest.raises(Invalid) as refusal:
         submitting.submit(draft, by=ann, if_match=draft.etag, change_note="x", justifications={"other": "x"})

@@ -37,7 +37,7 @@ def feeds(catalog: landscape.Catalog, ann: Person) -> list[Integration]:
 
 
 def test_what_is_found_is_kept_with_both_sides(feeds: list[Integration]) -> None:
-    taken = surveys.take()
+    taken = surveys.run()
     assert taken is not None
     assert (taken.integrations, taken.found) == (2, 1)
     assert told() == [("feed-12", "topic-differs", "draft 0.1 of feed-12", ["draft 0.1 of feed-6"])]
@@ -47,24 +47,24 @@ def test_what_is_found_is_kept_with_both_sides(feeds: list[Integration]) -> None
 
 
 def test_a_look_is_taken_again_only_after_a_change_or_a_while(feeds: list[Integration], ann: Person) -> None:
-    first = surveys.take()
-    assert surveys.take() is None
+    first = surveys.run()
+    assert surveys.run() is None
     draft = feeds[1].current
     assert draft is not None
     topics = [{"name": "orders.events", "broker": "kafka", "partitions": 12}]
     revisions.save_section(draft, "topics", topics, by=ann, if_match=draft.etag)
-    second = surveys.take()
+    second = surveys.run()
     assert first is not None
     assert second is not None
     assert (first.found, second.found) == (1, 0)
     assert list(Survey.objects.all()) == [second]
     Survey.objects.update(taken_at=timezone.now() - timedelta(hours=1))
-    assert surveys.take() is not None
+    assert surveys.run() is not None
 
 
 def test_what_is_retired_is_looked_at_no_more(feeds: list[Integration], ann: Person) -> None:
     lifecycle.retire(feeds[0], by=ann, reason="Replaced")
-    taken = surveys.take()
+    taken = surveys.run()
     assert taken is not None
     assert (taken.integrations, told()) == (1, [])
 
@@ -74,19 +74,19 @@ def test_two_workers_do_not_look_at_once(feeds: list[Integration]) -> None:
     try:
         with other.cursor() as cursor:
             cursor.execute("SELECT pg_advisory_lock(%s)", [surveys._LOCK])
-            assert surveys.take() is None
+            assert surveys.run() is None
             cursor.execute("SELECT pg_advisory_unlock_all()")
-        assert surveys.take() is not None
+        assert surveys.run() is not None
     finally:
         other.close()
 
 
 def test_only_the_worst_are_kept(feeds: list[Integration], ann: Person, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(surveys, "MAX_KEPT", 1)
+    monkeypatch.setattr(surveys, "MAX_STORED_FINDINGS", 1)
     event = {"name": "a", "type": "com.example", "data_schema": "{}"}
     integrations.create(name="Third", slug="third", document={"events": [event]}, by=ann)
     integrations.create(name="Fourth", slug="fourth", document={"events": [event | {"data_schema": "true"}]}, by=ann)
-    taken = surveys.take()
+    taken = surveys.run()
     assert taken is not None
     assert (taken.found, SurveyFinding.objects.count()) == (2, 1)
 

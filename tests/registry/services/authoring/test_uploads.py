@@ -19,7 +19,7 @@ TEXT = b"openapi: 3.1.0\r\ninfo: {title: Shop}\r\npaths: {/a: {get: {responses: 
 
 
 def test_a_file_is_kept_as_it_came_with_its_digest(ann: Person) -> None:
-    kept = uploads.keep(TEXT, filename="C:\\apis\\shop\x07.yaml", by=ann)
+    kept = uploads.validate_and_store(TEXT, filename="C:\\apis\\shop\x07.yaml", by=ann)
     found = uploads.find(kept.key, by=ann)
     assert found is not None
     assert bytes(found.content) == TEXT
@@ -29,7 +29,7 @@ def test_a_file_is_kept_as_it_came_with_its_digest(ann: Person) -> None:
 
 
 def test_nobody_else_finds_it_and_nobody_after_a_day(ann: Person, zoe: Person) -> None:
-    kept = uploads.keep(TEXT, filename="a", by=ann)
+    kept = uploads.validate_and_store(TEXT, filename="a", by=ann)
     assert uploads.find(kept.key, by=zoe) is None
     assert uploads.find(uuid.uuid4(), by=ann) is None
     Upload.objects.update(created_at=timezone.now() - timedelta(days=1, seconds=1))
@@ -39,36 +39,36 @@ def test_nobody_else_finds_it_and_nobody_after_a_day(ann: Person, zoe: Person) -
 
 
 def test_the_oldest_of_a_persons_files_make_room(ann: Person) -> None:
-    first = uploads.keep(TEXT, filename="first", by=ann)
-    for number in range(uploads.MAX_KEPT):
-        uploads.keep(TEXT, filename=str(number), by=ann)
-    assert Upload.objects.count() == uploads.MAX_KEPT
+    first = uploads.validate_and_store(TEXT, filename="first", by=ann)
+    for number in range(uploads.MAX_UPLOADS):
+        uploads.validate_and_store(TEXT, filename=str(number), by=ann)
+    assert Upload.objects.count() == uploads.MAX_UPLOADS
     assert uploads.find(first.key, by=ann) is None
 
 
 def test_what_cannot_be_read_is_not_kept(ann: Person) -> None:
     with pytest.raises(Invalid, match="line 1, column 1: is not a supported format"):
-        uploads.keep(b"Dear all,", filename="a.txt", by=ann)
+        uploads.validate_and_store(b"Dear all,", filename="a.txt", by=ann)
     with pytest.raises(Invalid, match="is a gzip archive"):
-        uploads.keep(b"\x1f\x8b\x08\x00\xff", filename="a.yaml", by=ann)
+        uploads.validate_and_store(b"\x1f\x8b\x08\x00\xff", filename="a.yaml", by=ann)
     assert not Upload.objects.exists()
 
 
 def test_only_an_architect_brings_files(mallory: Person) -> None:
     with pytest.raises(NotAllowed):
-        uploads.keep(TEXT, filename="a", by=mallory)
+        uploads.validate_and_store(TEXT, filename="a", by=mallory)
 
 
 @pytest.mark.parametrize("name", ["../../etc/passwd", "a/" * 500 + "x" * 500, "", "\x00\x1b[31m", "صورة.yaml"])
 def test_any_filename_becomes_a_short_one_that_can_be_shown(name: str, ann: Person) -> None:
-    kept = uploads.keep(TEXT, filename=name, by=ann)
+    kept = uploads.validate_and_store(TEXT, filename=name, by=ann)
     assert kept.filename.isprintable()
     assert 0 < len(kept.filename) <= uploads.MAX_NAME_LENGTH
     assert "/" not in kept.filename
 
 
 def test_a_digest_that_is_none_is_refused_by_the_database(ann: Person) -> None:
-    kept = uploads.keep(TEXT, filename="a", by=ann)
+    kept = uploads.validate_and_store(TEXT, filename="a", by=ann)
     with pytest.raises(IntegrityError, match="upload_sha256_is_one"), connection.cursor() as cursor:
         cursor.execute("UPDATE registry_upload SET sha256 = 'x' WHERE key = %s", [kept.key])
 

@@ -60,7 +60,7 @@ def sync(content, author, filename="api.json", contract="payments-api"):
 
 
 def submit(draft, author):
-    justifications = {finding.key: "Agreed." for finding in revisions.findings(draft)}
+    justifications = {finding.key: "Agreed." for finding in revisions.list_findings(draft)}
     return submitting.submit(draft, by=author, if_match=draft.etag, change_note="Sync", justifications=justifications)
 
 
@@ -73,7 +73,7 @@ def judge_sync(integration, ann, sign, monkeypatch):
             # The findings of an imported contract are not the subject here.
             patch.setattr(submitting, "_refuse_errors", lambda findings: None)
             states.approved(submit(sync(old, ann, **options), ann), sign)
-        return readiness.of(sync(new, ann, **options)).verdict
+        return readiness.assess(sync(new, ann, **options)).verdict
 
     return judge
 
@@ -251,7 +251,7 @@ def test_reviewers_see_the_verdict_of_sync(
 ):
     judge_sync(API, edit(API, path, value))
     draft = Revision.objects.latest("number")
-    assert not readiness.of(draft).is_ready
+    assert not readiness.assess(draft).is_ready
     [sentence] = speak(ann).get(f"/api/v1{PAGES}/descriptions").json()["breaking_changes"]
     assert sentence.endswith(on_pages)
     review = submit(draft, ann)
@@ -272,7 +272,7 @@ def test_description_that_an_earlier_release_saved_is_not_compared(judge_sync):
         **Description.objects.values("integration_id", "name", "sha256", "saved_by_id", "saved_at").get(),
         revision=draft,
     )
-    assert readiness.of(draft).verdict.not_compared == [
+    assert readiness.assess(draft).verdict.not_compared == [
         "payments-api: changes to the API description outside the record."
     ]
 
@@ -289,5 +289,5 @@ def test_signature_is_not_carried_over_a_changed_description(judge_sync, ann, co
     sign(review, "consumer_lead")
     reviews.withdraw(review, by=ann, reason="One more change")
     submit(sync(edit(API, (*POST, "parameters"), [*PARAMETERS, TENANT]), ann), ann)
-    [offer] = [offer for offer in permissions.roles_for(cora, Review.objects.open().get()) if offer.allowed]
+    [offer] = [offer for offer in permissions.list_role_offers(cora, Review.objects.open().get()) if offer.allowed]
     assert offer.carries is None

@@ -69,7 +69,7 @@ def test_everything_wrong_is_said_at_once(ada: Person) -> None:
 
 def test_rules_are_given_of_the_names_in_a_record_those_the_catalog_has(catalog: landscape.Catalog) -> None:
     parties = [{"system": "order-service", "team": "checkout"}, {"system": "order-servcie", "team": "chekout"}, {}]
-    names = catalogs.names_in(documents.parse({"parties": parties}))
+    names = catalogs.load_catalog(documents.parse({"parties": parties}))
     assert (names.systems, names.teams, names.environments) == (
         frozenset({"order-service"}),
         frozenset({"checkout"}),

@@ -10,7 +10,7 @@ from registry.models import Event, Instance, InstanceReport, Integration, Traffi
 from registry.models.instances import LATENCY_BUCKETS_MS
 from registry.services.catalogue import entries as catalogs
 from registry.services.live import instances
-from registry.services.live.instances import Breaker, Counters, Refused, Reported
+from registry.services.live.instances import Breaker, Counters, IntegrationReport, Refusal
 from tests.landscape import Catalog
 
 NOW = datetime(2026, 11, 24, 12, 0, 10, tzinfo=UTC)
@@ -25,7 +25,7 @@ def report(approved: Integration, catalog: Catalog) -> Any:
             "environment": catalog.environments["production"],
             "sdk": "python 0.1",
             "started_at": NOW - timedelta(seconds=30),
-            "integrations": {SLUG: Reported(release=1)},
+            "integrations": {SLUG: IntegrationReport(release=1)},
         }
         return instances.report(instance=instance, now=at, **asked | given)
 
@@ -37,11 +37,11 @@ def test_what_is_said_is_kept_and_said_again_is_replaced(report: Any) -> None:
     before = Event.objects.count()
     report(
         integrations={
-            SLUG: Reported(
+            SLUG: IntegrationReport(
                 release=1,
                 content_hash="a" * 64,
                 applied_at=since,
-                refused=Refused(2, "max_retries\nis 99"),
+                refused=Refusal(2, "max_retries\nis 99"),
                 breakers={"payments-api": Breaker("open", since)},
                 counters={"payments-api": Counters(calls=10, failures=9)},
             )
@@ -53,7 +53,7 @@ def test_what_is_said_is_kept_and_said_again_is_replaced(report: Any) -> None:
     assert kept.breakers == {"payments-api": {"state": "open", "since": "2026-11-24T11:57:10.000+00:00"}}
     assert (kept.instance.name, kept.instance.sdk, kept.reported_at) == ("one", "python 0.1", NOW)
     later = NOW + timedelta(seconds=30)
-    report(at=later, integrations={SLUG: Reported(release=2)})
+    report(at=later, integrations={SLUG: IntegrationReport(release=2)})
     kept = InstanceReport.objects.get()
     assert (kept.release_number, kept.refused_number, kept.breakers, kept.reported_at) == (2, None, {}, later)
     assert Event.objects.count() == before
@@ -61,7 +61,9 @@ def test_what_is_said_is_kept_and_said_again_is_replaced(report: Any) -> None:
 
 def test_calls_are_counted_by_how_much_totals_grew(report: Any) -> None:
     def said(calls: int, at: datetime, instance: str = "one", started_at: datetime = NOW) -> None:
-        counted = {SLUG: Reported(release=1, counters={"payments-api": Counters(calls=calls, failures=calls // 10)})}
+        counted = {
+            SLUG: IntegrationReport(release=1, counters={"payments-api": Counters(calls=calls, failures=calls // 10)})
+        }
         report(instance, at, started_at=started_at, integrations=counted)
 
     said(100, NOW)
@@ -83,23 +85,26 @@ def test_calls_are_counted_by_how_much_totals_grew(report: Any) -> None:
 def test_a_report_costs_the_same_for_one_integration_and_for_many(
     report: Any, approved: Integration, django_assert_num_queries: Any
 ) -> None:
-    counted = Reported(release=1, counters={f"c{number}": Counters(calls=number + 1) for number in range(40)})
+    counted = IntegrationReport(release=1, counters={f"c{number}": Counters(calls=number + 1) for number in range(40)})
     with django_assert_num_queries(11):
         report(integrations={SLUG: counted})
     with django_assert_num_queries(9):
-        report(integrations={SLUG: Reported(release=1, counters={"c1": Counters(calls=9)})})
+        report(integrations={SLUG: IntegrationReport(release=1, counters={"c1": Counters(calls=9)})})
 
 
 @pytest.mark.parametrize(
     ("given", "path"),
     [
-        ({"integrations": {"none-such": Reported()}}, "integrations.none-such"),
-        ({"integrations": {"a\x00b": Reported()}}, "integrations.a\x00b"),
+        ({"integrations": {"none-such": IntegrationReport()}}, "integrations.none-such"),
+        ({"integrations": {"a\x00b": IntegrationReport()}}, "integrations.a\x00b"),
         ({"instance": ""}, "instance"),
         ({"instance": "a\nb"}, "instance"),
         ({"sdk": "\x00"}, "sdk"),
-        ({"integrations": {SLUG: Reported(counters={"x" * 101: Counters()})}}, f"integrations.{SLUG}.contracts"),
-        ({"integrations": {SLUG: Reported(refused=Refused(2, "  "))}}, f"integrations.{SLUG}.refused.reason"),
+        (
+            {"integrations": {SLUG: IntegrationReport(counters={"x" * 101: Counters()})}},
+            f"integrations.{SLUG}.contracts",
+        ),
+        ({"integrations": {SLUG: IntegrationReport(refused=Refusal(2, "  "))}}, f"integrations.{SLUG}.refused.reason"),
     ],
 )
 def test_what_cannot_be_kept_is_named(report: Any, given: dict[str, Any], path: str) -> None:
@@ -126,7 +131,7 @@ def test_a_process_that_takes_ever_new_names_is_told_so(report: Any, monkeypatch
 
 
 def test_what_is_long_gone_is_forgotten(report: Any) -> None:
-    counted = {SLUG: Reported(release=1, counters={"payments-api": Counters(calls=1)})}
+    counted = {SLUG: IntegrationReport(release=1, counters={"payments-api": Counters(calls=1)})}
     report("old", NOW - timedelta(hours=25), started_at=NOW - timedelta(hours=25), integrations=counted)
     report("new", NOW, started_at=NOW, integrations=counted)
     assert instances.prune(at=NOW) == 1
@@ -137,7 +142,7 @@ def test_what_is_long_gone_is_forgotten(report: Any) -> None:
 def test_totals_only_increase_and_only_for_contracts_of_the_design(report: Any) -> None:
     def said(calls: int, at: datetime, latency: tuple[int, ...] = (), **given: Any) -> None:
         counters = {name: Counters(calls=calls, latency=latency) for name in ("payments-api", "invented")}
-        report(at=at, integrations={SLUG: Reported(release=1, counters=counters)}, **given)
+        report(at=at, integrations={SLUG: IntegrationReport(release=1, counters=counters)}, **given)
 
     buckets = len(LATENCY_BUCKETS_MS)
     said(10, NOW)
@@ -154,14 +159,14 @@ def test_totals_only_increase_and_only_for_contracts_of_the_design(report: Any) 
 def test_durations_from_before_they_were_known_are_not_counted_at_once(report: Any) -> None:
     for at, latency in ((NOW, ()), (NOW + timedelta(seconds=30), (900, *[0] * len(LATENCY_BUCKETS_MS), 900))):
         counters = {"payments-api": Counters(calls=900, latency=latency)}
-        told = {SLUG: Reported(release=1, counters=counters)}
+        told = {SLUG: IntegrationReport(release=1, counters=counters)}
         report(at=at, integrations=told, started_at=NOW - timedelta(days=1))
     assert not TrafficTotal.objects.exists()
 
 
 def report_counters(report: Any, *reports: Counters) -> TrafficTotal:
     for counters in reports:
-        report(integrations={SLUG: Reported(release=1, counters={"payments-api": counters})})
+        report(integrations={SLUG: IntegrationReport(release=1, counters={"payments-api": counters})})
     return TrafficTotal.objects.get()
 
 

@@ -221,6 +221,6 @@ def approve_next(approved: Integration, ann: Person, sign: Any, change: Any, **c
     if change:
         change(document["contracts"][0]["policy"])
     saved = revisions.save(draft, document, by=ann, if_match=draft.etag)
-    problems = [each for each in revisions.findings(saved) if each.severity != "hint"]
+    problems = [each for each in revisions.list_findings(saved) if each.severity != "hint"]
     notes = {each.key: "It is a test." for each in problems}
     sign(submitting.submit(saved, by=ann, if_match=saved.etag, change_note="Next", justifications=notes))

@@ -8,7 +8,7 @@ from registry.models import Environment, Integration, Person, Revision
 from registry.services.authoring import revisions
 from registry.services.catalogue import entries as catalogs
 from registry.services.live import instances, overrides, release_checks, releases
-from registry.services.live.instances import Breaker, Refused, Reported
+from registry.services.live.instances import Breaker, IntegrationReport, Refusal
 from registry.services.live.release_checks import Check
 from tests import letters
 from tests.landscape import Catalog
@@ -25,7 +25,7 @@ def states(checks: list[Check]) -> dict[str, str]:
 def of_release(integration: Integration, environment: str, revision: Revision | None = None) -> dict[str, str]:
     place = Environment.objects.select_related("promoted_from").get(slug=environment)
     assert integration.in_force is not None
-    return states(release_checks.of_release(integration, revision or integration.in_force, place))
+    return states(release_checks.check_release(integration, revision or integration.in_force, place))
 
 
 def report(catalog: Catalog, environment: str, name: str = "one", **given: Any) -> None:
@@ -35,7 +35,7 @@ def report(catalog: Catalog, environment: str, name: str = "one", **given: Any) 
         environment=catalog.environments[environment],
         sdk="python 0.1",
         started_at=timezone.now(),
-        integrations={SLUG: Reported(**{"release": 1} | given)},
+        integrations={SLUG: IntegrationReport(**{"release": 1} | given)},
     )
 
 
@@ -54,7 +54,7 @@ def test_what_nobody_reports_is_not_checked_and_does_not_forbid_a_release(approv
 def test_a_draft_cannot_be_released(approved: Integration, ann: Person) -> None:
     draft = revisions.start_draft(approved, by=ann)
     place = Environment.objects.get(slug="production")
-    checks = release_checks.of_release(approved, draft, place)
+    checks = release_checks.check_release(approved, draft, place)
     assert not release_checks.is_possible(checks)
     assert states(checks)["approval"] == "failed"
 
@@ -98,13 +98,13 @@ def test_a_version_is_promoted_once_the_environment_before_uses_it(
     assert found() == ("passed", "not_checked")
     report(catalog, "staging")
     assert found() == ("passed", "passed")
-    report(catalog, "staging", "two", release=None, refused=Refused(1, "max_retries is 99"))
+    report(catalog, "staging", "two", release=None, refused=Refusal(1, "max_retries is 99"))
     assert found() == ("passed", "failed")
     releases.promote(approved, Environment.objects.select_related("promoted_from").get(slug="later"), by=zoe)
 
 
 def test_an_integration_in_use_cannot_be_retired(approved: Integration, catalog: Catalog, oncall: Person) -> None:
-    assert states(release_checks.of_retirement(approved)) == {
+    assert states(release_checks.check_retirement(approved)) == {
         "state": "passed",
         "review": "passed",
         "instances": "not_checked",
@@ -115,5 +115,5 @@ def test_an_integration_in_use_cannot_be_retired(approved: Integration, catalog:
         approved, letters.broker(catalog.environments["production"]), by=oncall, open_since=timezone.now()
     )
     assert source.reads
-    checks = states(release_checks.of_retirement(approved))
+    checks = states(release_checks.check_retirement(approved))
     assert (checks["instances"], checks["dead_letters"]) == ("failed", "failed")

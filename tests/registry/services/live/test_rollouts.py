@@ -12,7 +12,7 @@ from registry.live.rollouts import Calls, digest
 from registry.models import Event, IndexedParty, Instance, Integration, Notice, Person, Rollout, System
 from registry.services.accounts import tokens
 from registry.services.live import board, overrides, rollouts
-from registry.services.live.instances import Refused, Reported
+from registry.services.live.instances import IntegrationReport, Refusal
 from tests.api.conftest import with_token
 from tests.console.browsing import browse, text
 from tests.fleet import SLUG, Fleet
@@ -42,7 +42,7 @@ def test_a_healthy_version_reaches_some_instances_and_then_all(fleet: Fleet) -> 
     assert {name for name in served if served[name] != before.get(name)} == {"release", "published_at", "rollout"}
     assert served["rollout"].keys() == shapes.LiveRollout.model_fields.keys()
     assert served["rollout"]["contracts"]["payments-api"]["timeouts"]["total_ms"] == 9_000
-    assert board.everywhere(fleet.integration)[-1].uptake.counts == {"on": 4}
+    assert board.list_environment_statuses(fleet.integration)[-1].uptake.counts == {"on": 4}
     fleet.call(at=rollout.due_at, failures=1)
     assert (watched(rollout), rollout.new, rollout.old) == ("running", Calls(200, 2), Calls(200, 0))
     assert watched(rollout, is_due=True) == "completed"
@@ -55,7 +55,10 @@ def test_each_kind_of_trouble_rolls_it_back(fleet: Fleet, oncall: Person) -> Non
     troubles: list[tuple[str, Any]] = [
         ("30 of 100", lambda: fleet.call(failures=30)),
         ("50 of 150", lambda: fleet.call(rejected=50)),
-        ("too low", lambda: fleet.report("other", Reported(refused=Refused(fleet.served()["release"], "too low")))),
+        (
+            "too low",
+            lambda: fleet.report("other", IntegrationReport(refused=Refusal(fleet.served()["release"], "too low"))),
+        ),
         ("IntegrationErrorRate", lambda: test_safeguard.report(oncall, minutes=0)),
         (fleet.by.name, fleet.by.groups.clear),
     ]
@@ -107,7 +110,7 @@ def test_another_release_replaces_it(fleet: Fleet, oncall: Person) -> None:
 
 def test_only_instances_that_make_calls_and_support_rollouts_are_chosen(fleet: Fleet) -> None:
     Instance.objects.update(follows_rollouts=False)
-    fleet.report("idle", Reported(fleet.served()["release"]))
+    fleet.report("idle", IntegrationReport(fleet.served()["release"]))
     with pytest.raises(Conflict, match="two instances"):
         fleet.start()
     Instance.objects.filter(name="orders-2").update(follows_rollouts=True)

@@ -12,7 +12,7 @@ from registry.models import Alert, Environment, Event, Integration, Notice, Pers
 from registry.services.authoring import revisions
 from registry.services.live import releases
 from registry.services.monitoring import alerts
-from registry.services.monitoring.alerts import Reported
+from registry.services.monitoring.alerts import AlertReport
 from registry.services.review import submitting
 from tests import landscape
 from tests.console.browsing import browse, text
@@ -46,7 +46,7 @@ def second(just_now: None, approved: Integration, ann: Person, sign: landscape.S
 
 
 def served() -> str:
-    found = releases.in_force(Integration.objects.get(), Environment.objects.get(slug="production"))
+    found = releases.get_in_force(Integration.objects.get(), Environment.objects.get(slug="production"))
     assert found is not None
     return found.revision.version
 
@@ -60,7 +60,7 @@ def report(
     name: str = "IntegrationErrorRate",
 ) -> None:
     started_at = timezone.now() + timedelta(minutes=minutes)
-    found = Reported(
+    found = AlertReport(
         integration="orders-to-payments",
         environment=environment,
         fingerprint=f"f{minutes}",

@@ -57,7 +57,7 @@ def test_promoting_serves_what_the_environment_before_serves(
 ) -> None:
     with pytest.raises(NotAllowed):
         releases.promote(approved, place["production"], by=ann)
-    release = releases.promote(approved, place["production"], by=zoe, reason="A quiet week in staging", seen=1)
+    release = releases.promote(approved, place["production"], by=zoe, reason="A quiet week in staging", seen_release=1)
     assert (release.number, release.revision, release.kind) == (2, second, "promoted")
     assert json.loads(bytes(release.body))["contracts"]["payments-api"]["endpoint"] == "https://payments.example.com/v1"
     assert Event.objects.get(kind="release.promoted").details["reason"] == "A quiet week in staging"
@@ -95,8 +95,8 @@ def test_rolling_back_is_a_new_release_with_a_reason(
     with pytest.raises(Invalid, match="reason"):
         releases.roll_back(first, by=zoe, reason="")
     with pytest.raises(Conflict, match="serves release 2 now; you saw 1"):
-        releases.roll_back(first, by=zoe, reason="Too fast", seen=1)
-    release = releases.roll_back(first, by=zoe, reason="Too fast", seen=2)
+        releases.roll_back(first, by=zoe, reason="Too fast", seen_release=1)
+    release = releases.roll_back(first, by=zoe, reason="Too fast", seen_release=2)
     assert (release.number, release.revision.version, release.kind, release.reason) == (
         3,
         "1.0",

@@ -9,7 +9,7 @@ import pytest
 from django.urls import reverse
 
 from registry import outgoing_http
-from registry.models import Integration, Person, version_of
+from registry.models import Integration, Person, to_version
 from registry.services.monitoring import pact_broker, scenario_results
 from tests import landscape
 from tests.console.browsing import browse, text
@@ -43,7 +43,7 @@ def answer(monkeypatch: pytest.MonkeyPatch, status: int, body: str) -> list[str]
 
 def outcome(integration: Integration) -> str | None:
     assert integration.in_force is not None
-    found = scenario_results.last_results(version_of(integration.in_force)).get(TITLE)
+    found = scenario_results.load_last_results(to_version(integration.in_force)).get(TITLE)
     return found.outcome if found else None
 
 
@@ -120,7 +120,7 @@ def test_other_answers_change_nothing(
 ) -> None:
     answer(monkeypatch, status, body)
     assert pact_broker.read_all() == 0
-    with pytest.raises(pact_broker.NoAnswer):
+    with pytest.raises(pact_broker.PactBrokerError):
         pact_broker.read(approved)
 
 

@@ -39,8 +39,8 @@ def test_anything_but_values_is_no_answer(
 ) -> None:
     settings.PROMETHEUS_URL = "http://prometheus.example.com"
     answer(monkeypatch, status, body)
-    with pytest.raises(prometheus.NoAnswer):
-        prometheus.current_values("orders", ["orders_lag"])
+    with pytest.raises(prometheus.PrometheusError):
+        prometheus.fetch_current_values("orders", ["orders_lag"])
 
 
 def test_only_names_of_metrics_are_sent_and_the_answer_is_kept(settings: Any, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -48,19 +48,21 @@ def test_only_names_of_metrics_are_sent_and_the_answer_is_kept(settings: Any, mo
     value = '{"metric": {"__name__": "orders_lag", "environment": "production"}, "value": [1, "%s"]}'
     asked = answer(monkeypatch, 200, f'{{"data": {{"result": [{value % 7}, {value % "NaN"}]}}}}')
     for _ in range(2):
-        assert prometheus.current_values("orders", ["orders_lag", '"} or up{a="']) == {("orders_lag", "production"): 7}
+        assert prometheus.fetch_current_values("orders", ["orders_lag", '"} or up{a="']) == {
+            ("orders_lag", "production"): 7
+        }
     [sent] = asked
     assert b"up" not in sent["content"]
     assert sent["headers"]["Authorization"] == "Bearer secret"
-    assert prometheus.current_values("orders", ["no metric"]) == {}
+    assert prometheus.fetch_current_values("orders", ["no metric"]) == {}
 
 
 def test_the_page_opens_without_an_answer(
     approved: Integration, mallory: Person, settings: Any, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     settings.PROMETHEUS_URL = f"http://127.0.0.1:{free_port()}"
-    ask = prometheus.current_values
-    monkeypatch.setattr(prometheus, "current_values", lambda slug, names: ask(slug, ["orders_lag", *names]))
+    ask = prometheus.fetch_current_values
+    monkeypatch.setattr(prometheus, "fetch_current_values", lambda slug, names: ask(slug, ["orders_lag", *names]))
     page = browse(mallory).get(reverse("monitoring", args=[approved.slug]))
     assert page.status_code == 200
     assert "Prometheus does not respond" in text(page)
@@ -70,12 +72,12 @@ def test_the_page_opens_without_an_answer(
 def test_an_invalid_address_is_named_as_the_problem(settings: Any, url: str) -> None:
     settings.PROMETHEUS_URL = url
     cache.clear()
-    with pytest.raises(prometheus.NoAnswer, match="PROMETHEUS_URL is not an address"):
-        prometheus.current_values("orders", ["orders_lag"])
+    with pytest.raises(prometheus.PrometheusError, match="PROMETHEUS_URL is not an address"):
+        prometheus.fetch_current_values("orders", ["orders_lag"])
 
 
 def test_only_the_values_of_the_integration_are_requested(settings: Any, monkeypatch: pytest.MonkeyPatch) -> None:
     settings.PROMETHEUS_URL = "http://prometheus.example.com"
     requests = answer(monkeypatch, 200, '{"data": {"result": []}}')
-    prometheus.current_values("orders", ["lag"])
+    prometheus.fetch_current_values("orders", ["lag"])
     assert '{__name__=~"lag", integration=~"orders|"}' in unquote_plus(requests[0]["content"].decode())

@@ -7,7 +7,7 @@ import pytest
 from django.utils import timezone
 
 from registry.errors import Invalid, NotAllowed
-from registry.models import Event, Integration, Person, Review, Revision, ScenarioResult, find_version, version_of
+from registry.models import Event, Integration, Person, Review, Revision, ScenarioResult, find_version, to_version
 from registry.services.authoring import revisions
 from registry.services.catalogue import entries as catalogs
 from registry.services.monitoring import scenario_results
@@ -28,11 +28,11 @@ def design_document() -> dict[str, Any]:
 
 
 def report(revision: Revision, *results: Reported, by: Any) -> None:
-    scenario_results.report(revision.integration, version_of(revision), results, by=by)
+    scenario_results.report(revision.integration, to_version(revision), results, by=by)
 
 
 def outcomes(revision: Revision) -> dict[str, str]:
-    return {title: each.outcome for title, each in scenario_results.last_results(version_of(revision)).items()}
+    return {title: each.outcome for title, each in scenario_results.load_last_results(to_version(revision)).items()}
 
 
 def test_the_last_result_of_each_scenario_is_kept_with_one_event_for_a_report(
@@ -40,14 +40,14 @@ def test_the_last_result_of_each_scenario_is_kept_with_one_event_for_a_report(
 ) -> None:
     assert outcomes(draft) == {}
     report(draft, Reported(PAID, "passed"), Reported(FAILS, "failed", " It\nstayed closed ", "https://ci/7#L1"), by=ann)
-    kept = scenario_results.last_results(version_of(draft))[FAILS]
+    kept = scenario_results.load_last_results(to_version(draft))[FAILS]
     assert (kept.detail, kept.url, kept.person, kept.system) == ("It stayed closed", "https://ci/7#L1", ann, None)
     event = Event.objects.filter(kind="scenario.reported").get()
     assert (event.chain, event.details["version"]) == ("orders-to-payments", "0.1")
     assert event.details["results"] == {PAID: "passed", FAILS: "failed"}
     report(draft, Reported(FAILS, "passed"), by=catalog.systems["order-service"])
     assert outcomes(draft) == {PAID: "passed", FAILS: "passed"}
-    kept = scenario_results.last_results(version_of(draft))[FAILS]
+    kept = scenario_results.load_last_results(to_version(draft))[FAILS]
     assert (kept.detail, kept.url, kept.person, kept.system) == ("", "", None, catalog.systems["order-service"])
     event = Event.objects.filter(kind="scenario.reported").latest("id")
     assert (event.actor, event.actor_name) == (None, "Order Service")
@@ -105,7 +105,7 @@ def test_a_result_for_a_reviewed_text_also_counts_once_it_is_approved(
     integration = Integration.objects.get()
     version = find_version(integration, "1.0")
     assert version
-    assert scenario_results.last_results(version).keys() == {PAID}
+    assert scenario_results.load_last_results(version).keys() == {PAID}
 
 
 def test_an_edited_draft_is_not_checked(draft: Revision, ann: Person) -> None:

@@ -39,12 +39,12 @@ def grow(integration: Integration, catalog: Catalog, at: datetime, *, calls: int
 def test_the_budget_is_that_of_a_month_and_latency_that_of_the_last_hour(
     approved: Integration, catalog: Catalog
 ) -> None:
-    assert service_levels.by_environment(approved) == {}
+    assert service_levels.load_by_environment(approved) == {}
     now = timezone.now()
     grow(approved, catalog, now - timedelta(days=30, hours=2), calls=1_000, failures=900, slow=1_000)
     grow(approved, catalog, now - timedelta(hours=2), calls=9_000, failures=905, slow=1_000)
     grow(approved, catalog, now, calls=11_000, failures=910, slow=1_100)
-    found = service_levels.by_environment(approved)[catalog.environments["production"].pk]
+    found = service_levels.load_by_environment(approved)[catalog.environments["production"].pk]
     assert (found.attempted, found.failed) == (10_000, 10)
     assert found.budget_left(Decimal("0.005")) == 80
     assert found.budget_left(Decimal("0.0005")) == -100
@@ -73,4 +73,4 @@ def test_hourly_snapshots_are_kept_for_two_days_and_daily_ones_for_a_month(
     ids=["none", "first bucket", "beyond the last", "last call"],
 )
 def test_percentiles_are_estimated_within_a_bucket(counts: list[int], percent: int, ms: int | None) -> None:
-    assert service_levels.percentile(counts, percent) == ms
+    assert service_levels.estimate_percentile(counts, percent) == ms

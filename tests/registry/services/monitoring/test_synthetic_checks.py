@@ -99,7 +99,7 @@ def run_again(check: SyntheticCheck) -> SyntheticCheck:
 def state(integration: Integration) -> str:
     place = SyntheticCheck.objects.get().environment
     assert integration.in_force is not None
-    checks = release_checks.of_release(integration, integration.in_force, place)
+    checks = release_checks.check_release(integration, integration.in_force, place)
     return next(each.state for each in checks if each.name == "synthetic_checks")
 
 
@@ -131,7 +131,7 @@ def test_an_outage_lasts_from_the_first_failure_to_the_next_success(
     told = Event.objects.filter(kind__startswith="check.").order_by("id").values_list("kind", flat=True)
     assert list(told) == ["check.started", "check.failed", "check.recovered"]
     assert approved.in_force is not None
-    found = next(each for each in synthetic_checks.possible(approved, approved.in_force.record) if each.check)
+    found = next(each for each in synthetic_checks.list_targets(approved, approved.in_force.record) if each.check)
     assert (found.day_percent, found.month_percent) == (50, 50)
 
 

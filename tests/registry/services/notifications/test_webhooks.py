@@ -193,12 +193,12 @@ def test_the_secret_is_told_once_and_kept_sealed(hook: tuple[Webhook, str], ada:
     made, secret = hook
     assert secret.startswith("whsec_")
     assert secret not in made.sealed_secret
-    assert deliveries.secret_of(made) == secret
+    assert deliveries.decrypt_secret(made) == secret
     changed, again = webhooks.save(
         name="Chat", url=made.url, kinds=["review.signed"], is_active=False, by=ada, webhook=made
     )
     assert (again, changed.kinds, changed.is_active) == ("", ["review.signed"], False)
-    assert deliveries.secret_of(changed) == secret
+    assert deliveries.decrypt_secret(changed) == secret
     assert secret not in "".join(Event.objects.values_list("data", flat=True))
 
 
@@ -253,7 +253,7 @@ def test_while_a_secret_is_replaced_both_sign(
     deliveries.deliver()
     headers, body = receiver.got[-1]
     at = datetime.fromtimestamp(int(headers["webhook-timestamp"]), UTC)
-    by_each = [deliveries.signed_headers(each, headers["webhook-id"], body, at) for each in (new, old)]
+    by_each = [deliveries.build_signed_headers(each, headers["webhook-id"], body, at) for each in (new, old)]
     assert headers["webhook-signature"].split() == [each["Webhook-Signature"] for each in by_each]
 
     Webhook.objects.update(replaced_until=timezone.now())
@@ -295,8 +295,8 @@ def test_the_url_of_a_chat_is_never_shown_and_survives_an_edit(chats, client, ad
 def test_every_event_has_a_chat_message_in_which_names_stay_text():
     integration = Integration(slug="a", name="<!channel>")
     for kind in announcements.KINDS:
-        message = chat_messages.about(Event(kind=kind, subject="integration/a", data="{}"), integration)
-        assert message.for_slack()["text"].startswith("&lt;!channel&gt;: ")
+        message = chat_messages.build_message(Event(kind=kind, subject="integration/a", data="{}"), integration)
+        assert message.to_slack()["text"].startswith("&lt;!channel&gt;: ")
         assert "/integrations/a/" in message.url
     redrive = Event(kind="redrive.paused", subject="integration/a/production/source/1/redrive/7", data="{}")
-    assert chat_messages.about(redrive, integration).url.endswith("/dead-letters/redrives/7/")
+    assert chat_messages.build_message(redrive, integration).url.endswith("/dead-letters/redrives/7/")

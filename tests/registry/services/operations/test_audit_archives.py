@@ -23,7 +23,7 @@ def test_chains_continue_through_two_archives(approved, as_owner, tmp_path):
     with pytest.raises(IntegrityError), transaction.atomic():
         middle.delete()
     for name in ("partly", "completely"):
-        with zipfile.ZipFile(io.BytesIO(evidence.bundle(Review.objects.get()))) as bundle:
+        with zipfile.ZipFile(io.BytesIO(evidence.build_bundle(Review.objects.get()))) as bundle:
             bundle.extractall(tmp_path / name)
         check = Check(next((tmp_path / name).iterdir()))
         assert check.run(), check.wrong

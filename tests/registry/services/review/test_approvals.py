@@ -262,7 +262,7 @@ def test_only_people_who_may_sign_are_offered_as_deputies(
     catalog: landscape.Catalog, cora: Person, paul: Person, ivy: Person, zoe: Person, mia: Person, mallory: Person
 ) -> None:
     def offered(holder: Person) -> set[str]:
-        return {each.username for each in permissions.deputies_for(holder)}
+        return {each.username for each in permissions.select_deputies(holder)}
 
     mallory.groups.add(landscape.group_of("approvers"))
     assert (offered(cora), offered(paul)) == ({"paul", "ivy", "mia"}, {"cora", "ivy"})
@@ -278,13 +278,13 @@ def test_both_hear_when_a_delegation_is_made_begins_and_is_used(review: Review, 
     now = timezone.now()
     given = away(cora, mia, starts_at=now + timedelta(days=1))
     assert told("delegation.given") == ["cora", "mia"]
-    assert delegations.announce_begun(now=now) == 0
-    assert delegations.announce_begun(now=given.starts_at) == 1
-    assert delegations.announce_begun(now=given.starts_at) == 0
+    assert delegations.announce_started(now=now) == 0
+    assert delegations.announce_started(now=given.starts_at) == 1
+    assert delegations.announce_started(now=given.starts_at) == 0
     assert told("delegation.given") == ["cora", "cora", "mia", "mia"]
     delegations.end_delegation(given, by=cora)
     away(cora, mia)
-    assert delegations.announce_begun() == 0
+    assert delegations.announce_started() == 0
     signs(review, "consumer_lead", mia)
     assert told("delegation.used") == ["cora", "mia"]
 

@@ -122,6 +122,6 @@ def test_nobody_whose_name_stands_on_a_review_is_asked_again(
     review: Review, catalog: landscape.Catalog, cora: Person, sign: landscape.Signs
 ) -> None:
     Membership.objects.create(team=catalog.teams["payments"], person=cora, is_lead=True)
-    assert cora in notices.asked(review)
+    assert cora in notices.list_requested_signers(review)
     sign(review, "consumer_lead")
-    assert cora not in notices.asked(Review.objects.get())
+    assert cora not in notices.list_requested_signers(Review.objects.get())

@@ -31,7 +31,7 @@ def submit(author, **sections):
     integration = Integration.objects.get()
     draft = revisions.start_draft(integration, by=author) if integration.in_force else integration.revisions.get()
     draft = revisions.save(draft, draft.document | sections, by=author, if_match=draft.etag)
-    justifications = {finding.key: "Agreed." for finding in revisions.findings(draft)}
+    justifications = {finding.key: "Agreed." for finding in revisions.list_findings(draft)}
     return submitting.submit(draft, by=author, if_match=draft.etag, change_note="Change", justifications=justifications)
 
 
@@ -42,7 +42,9 @@ def sign_as(review, role, signer):
 def find_waiting(review, *people):
     """Return the usernames of those who can sign now, and check that their inboxes agree."""
     review = Review.objects.get(pk=review.pk)
-    allowed = [person for person in people if any(offer.allowed for offer in permissions.roles_for(person, review))]
+    allowed = [
+        person for person in people if any(offer.allowed for offer in permissions.list_role_offers(person, review))
+    ]
     assert [person for person in people if Review.objects.waiting_for(person)] == allowed
     return [person.username for person in allowed]
 
@@ -106,7 +108,7 @@ def test_removed_team_and_its_successor_both_sign(approved, ann, ada, paul, tess
 def test_added_team_cannot_sign_in_place_of_the_team_that_stays(approved, ann, paul, tess):
     review = submit(ann, parties=[CONSUMER, PROVIDER, TREASURY])
     sign_as(review, "provider_lead", tess)
-    assert review.lacking()[Role.PROVIDER_LEAD] == 1
+    assert review.count_missing_signatures()[Role.PROVIDER_LEAD] == 1
     assert find_waiting(review, paul, tess) == ["paul"]
 
 

@@ -92,7 +92,7 @@ def test_each_signs_only_the_role_that_is_theirs(
     review: Review, ann: Person, cora: Person, paul: Person, ivy: Person, zoe: Person, mallory: Person, ada: Person
 ) -> None:
     allowed = {
-        person.username: [str(offer.role) for offer in permissions.roles_for(person, review) if offer.allowed]
+        person.username: [str(offer.role) for offer in permissions.list_role_offers(person, review) if offer.allowed]
         for person in (ann, cora, paul, ivy, zoe, mallory, ada)
     }
     assert allowed == {
@@ -131,7 +131,7 @@ def test_neither_superusers_nor_administrators_have_another_way_in(
             lambda by=each: reviews.request_changes(review, by=by, comment="No"),
             lambda by=each: reviews.withdraw(review, by=by, reason="No"),
             lambda by=each: threads.resolve(thread, by=by),
-            lambda by=each: threads.take(thread.comments.get(), by=by),
+            lambda by=each: threads.accept(thread.comments.get(), by=by),
         ):
             with pytest.raises(DomainError):
                 act()
@@ -207,11 +207,11 @@ def test_whoever_wrote_in_any_round_by_any_way_does_not_approve_a_later_one(
 def test_whoever_takes_a_proposed_value_wrote_it(review: Review, cora: Person, zoe: Person) -> None:
     zoe.groups.add(landscape.group_of("lead-architects"))
     thread = threads.open_thread(review.revision, path="sla.rto", text="", proposal="PT2H", by=cora)
-    threads.take(thread.comments.get(), by=zoe)
+    threads.accept(thread.comments.get(), by=zoe)
     after = Review.objects.open().get(revision=review.revision)
     with pytest.raises(NotAllowed, match="You submitted this review"):
         reviews.sign(after, role="approver", by=zoe, password="zoe", seen_hash=after.content_hash)
-    assert permissions.contributions_since_approval(review.integration).filter(person=zoe).exists()
+    assert permissions.select_contributions_since_approval(review.integration).filter(person=zoe).exists()
 
 
 def test_whoever_wrote_before_the_last_approval_may_approve_again(
@@ -224,7 +224,7 @@ def test_whoever_wrote_before_the_last_approval_may_approve_again(
     reviews.sign(first, role="approver", by=ada, password="ada", seen_hash=first.content_hash)
     approved.refresh_from_db()
     second = _next_review(approved, ann, submit=ann, rto="PT1H")
-    assert [offer.allowed for offer in permissions.roles_for(zoe, second)][-1]
+    assert [offer.allowed for offer in permissions.list_role_offers(zoe, second)][-1]
     assert list(Review.objects.waiting_for(zoe)) == [second]
 
 
@@ -359,11 +359,11 @@ def _next_review(integration: Integration, by: Person, *, submit: Person, rto: s
 def test_tries_made_at_the_same_moment_count_before_any_is_looked_at() -> None:
     limit = attempts.Limit("sign:1", 5)
     for _ in range(5):
-        limit.take()
+        limit.count_attempt()
     with pytest.raises(attempts.TooManyAttempts):
-        limit.take()
+        limit.count_attempt()
     limit.reset()
-    limit.take()
+    limit.count_attempt()
 
 
 def test_what_is_deprecated_stays_so_when_its_record_is_mended(approved: Integration, ann: Person, sign: Sign) -> None:

@@ -62,7 +62,7 @@ def test_a_proposed_value_is_taken_with_one_act_and_begins_the_next_round(
 ) -> None:
     sign(review, "consumer_lead")
     thread = opened(review, cora, text="", proposal=1)
-    following = threads.take(thread.comments.get(), by=ann)
+    following = threads.accept(thread.comments.get(), by=ann)
     assert following is not None
     assert (following.round, following.version, following.submitted_by) == (2, "0.2", ann)
     assert following.record.contracts[0].policy.retry.max_retries == 1
@@ -74,12 +74,12 @@ def test_a_proposed_value_is_taken_with_one_act_and_begins_the_next_round(
     thread.refresh_from_db()
     assert thread.is_resolved
     with pytest.raises(Conflict):
-        threads.take(thread.comments.get(), by=ann)
+        threads.accept(thread.comments.get(), by=ann)
 
 
 def test_a_value_the_rules_refuse_leaves_a_draft(review: Review, ann: Person, cora: Person) -> None:
     thread = opened(review, cora, path="contracts[payments-api].policy.timeouts.total_ms", proposal=10)
-    assert threads.take(thread.comments.get(), by=ann) is None
+    assert threads.accept(thread.comments.get(), by=ann) is None
     revision = Revision.objects.get()
     assert (revision.state, revision.record.contracts[0].policy.timeouts.total_ms) == ("draft", 10)
     assert Review.objects.get().state == "withdrawn"
@@ -87,7 +87,7 @@ def test_a_value_the_rules_refuse_leaves_a_draft(review: Review, ann: Person, co
 
 def test_a_value_is_taken_into_a_draft_without_a_round(draft: Revision, ann: Person, cora: Person) -> None:
     thread = threads.open_thread(draft, path="sla.rto", text="", proposal="PT4H", by=cora)
-    assert threads.take(thread.comments.get(), by=ann) is None
+    assert threads.accept(thread.comments.get(), by=ann) is None
     assert Revision.objects.get().record.sla.rto == "PT4H"
     assert not Review.objects.exists()
 

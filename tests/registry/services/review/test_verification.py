@@ -63,13 +63,13 @@ def test_an_approved_text_is_genuine_with_its_five_signatures_and_its_releases(s
 def test_an_instances_etag_leads_to_the_same_text(signed: Review) -> None:
     release = Release.objects.filter(environment__slug="production").get()
     for held in (release.etag, f"W/{release.etag}", release.etag.strip('"'), release.sha256.upper()):
-        found = verification.verify(verification.hash_in(held))
-        assert (found.content_hash, found.asked_release) == (signed.content_hash, release)
+        found = verification.verify(verification.extract_hash(held))
+        assert (found.content_hash, found.requested_release) == (signed.content_hash, release)
 
 
 @pytest.mark.parametrize("text", ["", "abc", "0" * 63, "x" * 64, "0" * 64 + "\x00", "1-2-" + "0" * 64])
 def test_what_is_no_hash_is_none(text: str) -> None:
-    assert verification.hash_in(text) == ""
+    assert verification.extract_hash(text) == ""
 
 
 def test_an_unknown_hash_is_known_to_nobody(signed: Review) -> None:
@@ -124,9 +124,9 @@ def test_the_command_says_what_it_cannot_check(db: None, asked: str, problem: st
 
 
 def unpacked(review: Review, into: Path) -> Path:
-    with zipfile.ZipFile(io.BytesIO(evidence.bundle(review))) as archive:
+    with zipfile.ZipFile(io.BytesIO(evidence.build_bundle(review))) as archive:
         archive.extractall(into)
-    return into / evidence.folder(review)
+    return into / evidence.build_folder_name(review)
 
 
 def checked(folder: Path, *arguments: str) -> tuple[int, str]:
@@ -145,7 +145,7 @@ def test_a_bundle_is_checked_with_python_and_the_public_key_alone(signed: Review
     assert told.endswith("Unchanged since it was signed.\n")
     assert sorted(str(each.relative_to(folder)) for each in folder.rglob("*.*")) >= ["README.md", "check.py"]
     assert (folder / "document" / "orders-to-payments.md").read_text().startswith("#")
-    assert evidence.bundle(signed) == evidence.bundle(signed)
+    assert evidence.build_bundle(signed) == evidence.build_bundle(signed)
 
 
 def test_a_bundle_of_another_key_is_refused(signed: Review, tmp_path: Path) -> None:
@@ -342,7 +342,7 @@ def test_the_approval_table_says_who_signed_for_whom_when_and_what_it_means(
     delegations.delegate(to=mia, starts_at=now, ends_at=now + timedelta(days=2), reason="On leave", by=cora)
     reviews.sign(review, role="consumer_lead", by=mia, password="mia", seen_hash=review.content_hash)
     signed = SignOff.objects.get()
-    [row] = [each for each in exports.cover(review.revision).signatures if each.name]
+    [row] = [each for each in exports.build_cover(review.revision).signatures if each.name]
     assert (row.role, row.date) == ("Consumer team lead", f"{signed.signed_at:%Y-%m-%d %H:%M:%S} UTC")
     assert row.name.startswith("Mia Marsh, for Cora Cole (cora)")
     assert row.signature == f"{signed.meaning} Ed25519 {signed.signature}"
