@@ -69,7 +69,7 @@ def share(count: int, maximum: int) -> SafeString:
 
 def trend(of: Trend, *, with_axes: bool = False) -> SafeString:
     """Draw two days of a group by hour. The text next to the chart says whether the failures are increasing."""
-    if of.course == "quiet":
+    if of.direction == "quiet":
         return format_html('<span class="soft">{}</span>', "None for two days")
     most = max(of.hours)
     chart = _drawn("", len(of.hours), _by_hour(of.hours, most, past_hours=DAY))
@@ -77,9 +77,9 @@ def trend(of: Trend, *, with_axes: bool = False) -> SafeString:
         '{}<p class="small"><span class="trend is-{}"><span aria-hidden="true">{}</span> {}</span> '
         '<span class="soft">{}</span></p>',
         _with_axes(chart, top=f"{most:,} an hour", start="2 days ago") if with_axes else chart,
-        of.course,
-        ARROWS[of.course],
-        of.course.capitalize(),
+        of.direction,
+        ARROWS[of.direction],
+        of.direction.capitalize(),
         f"{of.last_day:,} in the last day, {of.day_before:,} the day before",
     )
 

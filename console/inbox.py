@@ -83,7 +83,7 @@ def inbox(request: PageRequest) -> HttpResponse:
         if present.has_visits
         else NOTHING,
     }
-    burning = undecided.longest(by, limit=MAX_BURNING) if present.has_dead_letters else []
+    burning = undecided.list_longest_waiting(by, limit=MAX_BURNING) if present.has_dead_letters else []
     tasks = [
         *_dead_letters(burning, held),
         *_signatures(waiting["to_sign"].rows),
@@ -220,7 +220,7 @@ def _dead_letters(sources: Iterable[Any], held: frozenset[str]) -> Iterator[Task
     for each in sources:
         if not (each.is_mine or "redrive_letters" in held):
             continue
-        many = f"More than {undecided.COUNTED_UP_TO:,}" if each.opened > undecided.COUNTED_UP_TO else f"{each.opened:,}"
+        many = f"More than {undecided.MAX_COUNT:,}" if each.opened > undecided.MAX_COUNT else f"{each.opened:,}"
         yield Task(
             NOW,
             each.since,

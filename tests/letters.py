@@ -11,8 +11,8 @@ from django.utils import timezone
 
 from registry import sealing
 from registry.dead_letters import leases, ledger, message_store, payloads
-from registry.dead_letters.brokers import Found
-from registry.dead_letters.trends import hour_of
+from registry.dead_letters.brokers import BrokerMessage
+from registry.dead_letters.trends import truncate_to_hour
 from registry.models import (
     Broker,
     DeadLetter,
@@ -108,9 +108,9 @@ def letter(
         "ordering_key": key.decode() if key else "",
     }
     made = DeadLetter.objects.create(source=of, group=group, **given | more)
-    payloads.keep(of, [(made, Found("", body, tuple((name, value) for name, value in headers), key))])
+    payloads.store(of, [(made, BrokerMessage("", body, tuple((name, value) for name, value in headers), key))])
     DeadLetterSource.objects.filter(pk=of.pk).update(harvested=F("harvested") + 1)
-    hour, _ = GroupHour.objects.get_or_create(group=group, hour=hour_of(made.died_at), defaults={"letters": 0})
+    hour, _ = GroupHour.objects.get_or_create(group=group, hour=truncate_to_hour(made.died_at), defaults={"letters": 0})
     GroupHour.objects.filter(pk=hour.pk).update(letters=F("letters") + 1)
     return made
 
@@ -137,11 +137,11 @@ def sent_again(letter: DeadLetter, *, by: Person, state: str = "confirmed") -> R
     return RedriveAttempt.objects.create(item=item, letter=letter, number=1, fence=1, wire_id=letter.wire_id, **sent)
 
 
-def taken(source: DeadLetterSource, *messages: Found) -> list[DeadLetter]:
+def taken(source: DeadLetterSource, *messages: BrokerMessage) -> list[DeadLetter]:
     """Collect these messages in one batch. Return the new dead letters."""
     DeadLetterSource.objects.filter(pk=source.pk).update(lease_until=None)
     reader = leases.claim(source.pk)
     assert reader is not None
     seen = set(DeadLetter.objects.values_list("pk", flat=True))
-    message_store.keep(reader, messages)
+    message_store.store(reader, messages)
     return list(DeadLetter.objects.exclude(pk__in=seen).order_by("id"))

@@ -57,7 +57,7 @@ def test_a_restored_state_equals_a_newly_built_one(db: None, farthest: str, exte
     assert told() == expected
     assert events.verify().is_whole
     assert shown(restored) == shown(built)
-    assert [payloads.opened(each).body for each in DeadLetter.objects.all()] == [b'{"order": 1}'] * bool(extensions)
+    assert [payloads.decrypt(each).body for each in DeadLetter.objects.all()] == [b'{"order": 1}'] * bool(extensions)
 
 
 def shown(made: states.Made) -> dict[str, str]:

@@ -23,7 +23,7 @@ from registry import permissions
 from registry.dead_letters import actions
 from registry.dead_letters.redrives import jobs, returns
 from registry.dead_letters.redrives.jobs import Progress
-from registry.dead_letters.redrives.selector import AGES, Selector, read_facts
+from registry.dead_letters.redrives.selector import AGES, Selector, parse_facts
 from registry.models import DeadLetter, DeadLetterSource, IndexedParty, Integration, Person, RedriveJob, paginate
 
 CHOSEN_BY = ("error_class", "event_type", "ordering_key", "wire_id", "assignee", "q", "age", "since", "until")
@@ -60,9 +60,9 @@ REFUSALS = ("malformed", "not-found", "conflict", "too-large", "unsupported-type
 ACTS: dict[str, Callable[[RedriveJob, Person, str], object]] = {
     "start": lambda job, by, reason: jobs.start(job, by=by),
     "approve": lambda job, by, reason: jobs.approve(job, by=by, note=reason),
-    "pause": lambda job, by, reason: jobs.pause(job, why=reason, by=by),
+    "pause": lambda job, by, reason: jobs.pause(job, reason=reason, by=by),
     "resume": lambda job, by, reason: jobs.resume(job, by=by, note=reason),
-    "cancel": lambda job, by, reason: jobs.cancel(job, why=reason, by=by),
+    "cancel": lambda job, by, reason: jobs.cancel(job, reason=reason, by=by),
 }
 
 
@@ -129,7 +129,7 @@ class OneLetter(Endpoint):
         letter = readable.select_related("source", "assignee").filter(pk=key).first()
         if letter is None:
             raise Http404
-        shown = actions.shown(letter, by=person(request))
+        shown = actions.get_masked_content(letter, by=person(request))
         payload = shapes.LetterPayload(
             form=shown.form,
             body=shown.body,
@@ -158,7 +158,7 @@ class RedriveList(Endpoint):
         found = RedriveJob.objects.filter(source=owner).select_related("requested_by", "approved_by")
         size = query_params.size(wanted["size"], default=20, limit=100)
         page = paginate(found, order="-requested_at", cursor=wanted["cursor"], size=size)
-        told = jobs.progress_of(page.rows)
+        told = jobs.load_progress(page.rows)
         return said(
             shapes.Redrives(
                 items=[redrive_shape(each, told[each.pk]) for each in page.rows],
@@ -186,9 +186,9 @@ class RedriveList(Endpoint):
             exclude_none=True,
             exclude_defaults=True,
         )
-        made = jobs.draft(
+        made = jobs.create_draft(
             owner,
-            Selector.read(told, by=by).known_to(owner),
+            Selector.read(told, by=by).require_searchable(owner),
             reason=asks.reason,
             idempotency_key=asks.idempotency_key,
             rate_per_minute=asks.rate_per_minute,
@@ -260,8 +260,8 @@ def chosen(request: Request, wanted: Mapping[str, str], owner: DeadLetterSource,
     told: dict[str, Any] = {name: wanted[name] for name in CHOSEN_BY}
     group = wanted["group"]
     told["group"] = int(group) if group.isascii() and group.isdigit() and len(group) < 20 else group
-    told["facts"] = read_facts(request.query_params.getlist("fact"), owner)
-    return Selector.read(told, by=by).known_to(owner)
+    told["facts"] = parse_facts(request.query_params.getlist("fact"), owner)
+    return Selector.read(told, by=by).require_searchable(owner)
 
 
 def redrive(key: int) -> RedriveJob:
@@ -308,5 +308,5 @@ def redrive_shape(job: RedriveJob, progress: Progress | None = None) -> shapes.R
         approved_by=job.approved_by.username if job.approved_by else None,
         paused_because=job.paused_because,
         plan=job.plan,
-        progress=shapes.RedriveProgress(**asdict(progress or jobs.progress(job))),
+        progress=shapes.RedriveProgress(**asdict(progress or jobs.get_progress(job))),
     )

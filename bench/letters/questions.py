@@ -60,9 +60,9 @@ def questions(source: int) -> Iterator[tuple[str, Callable[[], object]]]:
     yield "by an order", page(letters.filter(ordering_key="order-7"))
     yield "nine tenths down, by keyset", page(letters.filter(died_at__lte=deep[0]).exclude(pk=deep[1]))
     yield "groups", lambda: list(DeadLetterGroup.objects.filter(source=source).order_by("-last_at", "-id")[:PAGE])
-    yield "trends of 25 groups", lambda: trends.of_groups(range(group, group + 25))
+    yield "trends of 25 groups", lambda: trends.load_group_trends(range(group, group + 25))
     yield "how many of each state", lambda: dict(letters.order_by().values_list("state").annotate(Count("pk")))
-    yield "the ledger", ledger.balances
+    yield "the ledger", ledger.list_balances
     yield "plan of one group", lambda: make_plan(held, Selector(group=group), by=ops)
     yield (
         "plan of a hundred",

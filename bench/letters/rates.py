@@ -95,7 +95,7 @@ def one_round(world: World, count: int, rate: Rate) -> None:
 def redriven(world: World, source: DeadLetterSource, topic: Place, count: int) -> tuple[float, float]:
     """Redrive messages, and send the same number to the same topic with the bare client. Return both rates."""
     ops, zoe = (Person.objects.get(username=each) for each in ("ops", "zoe"))
-    job = jobs.draft(
+    job = jobs.create_draft(
         source,
         {},
         reason="Measured",

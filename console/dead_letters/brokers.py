@@ -14,7 +14,7 @@ from console.people import signed_in
 from console.requests import PageRequest
 from registry import permissions
 from registry.dead_letters import connections
-from registry.dead_letters.connections import Tried
+from registry.dead_letters.connections import ConnectionTest
 from registry.errors import Invalid
 from registry.models import Broker, DeadLetterSource, Person
 
@@ -48,9 +48,9 @@ def edit(request: PageRequest, key: int = 0) -> HttpResponse:
     return render(request, "console/dead_letters/brokers/edit.html", context, status=status)
 
 
-def _tried(held: Broker, request: PageRequest, by: Person) -> dict[str, Tried | Invalid]:
+def _tried(held: Broker, request: PageRequest, by: Person) -> dict[str, ConnectionTest | Invalid]:
     try:
-        return {"tried": connections.tried(held, request.POST.get("place", ""), by=by)}
+        return {"tried": connections.test_connection(held, request.POST.get("place", ""), by=by)}
     except Invalid as refused:
         return {"refused": refused}
 

@@ -18,7 +18,7 @@ from console.numbers import number
 from console.people import signed_in
 from console.requests import PageRequest
 from registry.dead_letters import bulk_actions
-from registry.dead_letters.bulk_actions import MAX_AT_ONCE, Seen, Sweep
+from registry.dead_letters.bulk_actions import MAX_AT_ONCE, BulkPreview, Confirmation
 from registry.errors import DomainError, Invalid, NotAllowed
 from registry.models import DeadLetterGroup, DeadLetterSource, Person
 
@@ -58,7 +58,7 @@ def every(request: PageRequest, source: int) -> HttpResponse:
     except Invalid:
         # The list shows which filter is invalid.
         return redirect(f"{reverse('letters', args=[held.pk])}?{request.GET.urlencode()}")
-    planned = bulk_actions.look(held, rows, act, by=by)
+    planned = bulk_actions.build_preview(held, rows, act, by=by)
     refused: DomainError | None = None
     if request.method == "POST":
         try:
@@ -79,7 +79,7 @@ def every(request: PageRequest, source: int) -> HttpResponse:
         "tabs": [(name, words, _address(held, asked, name)) for name, words in WORDS.items()],
         "back": _list(held, asked),
         "first": _address(held, asked, "archive"),
-        "needs_reason": bulk_actions.ACTS[act].needs_reason,
+        "needs_reason": bulk_actions.BULK_ACTIONS[act].needs_reason,
         "most": MAX_AT_ONCE,
         "refused": refused,
         "why": request.POST.get("why", request.GET.get("why", "")),
@@ -88,18 +88,18 @@ def every(request: PageRequest, source: int) -> HttpResponse:
     return render(request, "console/dead_letters/all.html", context, status=status)
 
 
-def _swept(request: PageRequest, planned: Sweep, asked: LetterFilters, by: Person) -> HttpResponse:
+def _swept(request: PageRequest, planned: BulkPreview, asked: LetterFilters, by: Person) -> HttpResponse:
     """Apply the action and report the number of messages. If some are left, return to the same page. Raises
     DomainError.
     """
     posted = request.POST
-    seen = Seen(**{each.name: number(posted.get(each.name, "")) or 0 for each in fields(Seen)})
-    swept = bulk_actions.sweep(planned, seen, why=posted.get("why", ""), by=by)
+    seen = Confirmation(**{each.name: number(posted.get(each.name, "")) or 0 for each in fields(Confirmation)})
+    swept = bulk_actions.apply(planned, seen, reason=posted.get("why", ""), by=by)
     letters = "message is" if swept.done == 1 else "messages are"
     messages.success(request, f"{swept.done:,} {letters} {WORDS[planned.act].done}.")
-    if swept.stopped:
-        messages.warning(request, f"It then stopped. {swept.stopped.message} {swept.stopped.fix}")
-    if swept.stopped or not planned.is_whole:
+    if swept.error:
+        messages.warning(request, f"It then stopped. {swept.error.message} {swept.error.fix}")
+    if swept.error or not planned.is_whole:
         return redirect(_address(planned.source, asked, planned.act))
     return redirect(_list(planned.source, asked))
 

@@ -13,7 +13,7 @@ from console.requests import PageRequest
 from registry import permissions
 from registry.dead_letters import actions, trends
 from registry.dead_letters.advice import advise
-from registry.dead_letters.redrives.route import route_of
+from registry.dead_letters.redrives.route import load_route
 from registry.models import DeadLetter, DeadLetterGroup, DeadLetterSource, count_capped
 from registry.models.letters import UNDECIDED, select_undecided
 from registry.services.monitoring import timeline
@@ -29,11 +29,11 @@ def cause(request: PageRequest, source: int, group: int) -> HttpResponse:
     found = get_object_or_404(
         groups.annotate(opened=count_capped(select_undecided("group"), up_to=COUNTED_UP_TO)), pk=group
     )
-    trend = trends.of_groups([found.pk])[found.pk]
-    route = route_of(held)
+    trend = trends.load_group_trends([found.pk])[found.pk]
+    route = load_route(held)
     letters: Any = DeadLetter.objects.filter(pk__in=_newest_of_each_state(found)).select_related("source")
-    newest = letters.annotate(**route.failures()).order_by("-died_at", "-pk").first()
-    clause = route.says(newest.failed_status, newest.failed_code) if newest else None
+    newest = letters.annotate(**route.build_failure_annotations()).order_by("-died_at", "-pk").first()
+    clause = route.find_clause(newest.failed_status, newest.failed_code) if newest else None
     may_read = permissions.may_read_messages(by, held.pk)
     context = {
         "source": held,
@@ -41,11 +41,11 @@ def cause(request: PageRequest, source: int, group: int) -> HttpResponse:
         "trend": charts.trend(trend, with_axes=True),
         "recent": trend.recent,
         "newest": newest,
-        "shown": actions.shown(newest, by=by) if newest and may_read else None,
+        "shown": actions.get_masked_content(newest, by=by) if newest and may_read else None,
         "may_read": may_read,
         "clause": clause,
         "advice": advise(
-            opened=found.opened, trend=trend, clause=clause, fails_schema=bool(newest and newest.schema_problem)
+            open_count=found.opened, trend=trend, clause=clause, fails_schema=bool(newest and newest.schema_problem)
         ),
         "changes": _changes_before(held, found),
         "counted_up_to": COUNTED_UP_TO,

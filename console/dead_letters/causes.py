@@ -5,8 +5,8 @@ from dataclasses import dataclass
 from datetime import datetime
 
 from registry.dead_letters import failure_headers
-from registry.dead_letters.failure_headers import Death
-from registry.dead_letters.masking import ShownHeader
+from registry.dead_letters.failure_headers import Failure
+from registry.dead_letters.masking import MaskedHeader
 
 MAX_OPEN = 8
 """The number of details shown at first. The others can be expanded."""
@@ -16,7 +16,7 @@ MAX_OPEN = 8
 class Died:
     """Why a message failed, as shown on its page."""
 
-    death: Death
+    death: Failure
     meaning: str
     """The broker's reason in plain words, or an empty string if the reason is not a known one."""
 
@@ -45,14 +45,14 @@ class Row:
     """The bytes of a number in hexadecimal."""
 
 
-def died(headers: Sequence[ShownHeader]) -> Died:
-    death = failure_headers.read(tuple((each.name, each.told) for each in headers))
-    return Died(death, failure_headers.meaning(death.reason))
+def died(headers: Sequence[MaskedHeader]) -> Died:
+    death = failure_headers.parse(tuple((each.name, each.raw_value) for each in headers))
+    return Died(death, failure_headers.explain_reason(death.reason))
 
 
-def row(header: ShownHeader) -> Row:
-    found = failure_headers.stands_for(header.name, header.told)
-    raw = header.told.hex(" ") if found is not None and isinstance(header.told, bytes) else ""
+def row(header: MaskedHeader) -> Row:
+    found = failure_headers.interpret_number(header.name, header.raw_value)
+    raw = header.raw_value.hex(" ") if found is not None and isinstance(header.raw_value, bytes) else ""
     if isinstance(found, datetime):
         return Row(header.name, header.value, at=found, raw=raw)
     return Row(header.name, header.value, number="" if found is None else str(found), raw=raw)

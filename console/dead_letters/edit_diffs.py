@@ -61,7 +61,7 @@ def edited(
     """Return the edits of a message in the given order, which must be newest first."""
     budget, wire_id = Budget(), letter.wire_id
     with suppress(Conflict):
-        wire_id = payloads.open_wire_id(letter)
+        wire_id = payloads.decrypt_wire_id(letter)
     return [
         Edited(
             each,

@@ -6,7 +6,7 @@ from django import forms
 from django.http import QueryDict
 
 from console.forms import SLUG_HELP
-from registry.dead_letters.connections import VARIABLE
+from registry.dead_letters.connections import VARIABLE_PREFIX
 from registry.models import Broker, DeadLetterSource, Environment
 
 KINDS_HELP = (
@@ -34,7 +34,7 @@ class BrokerForm(forms.Form):
     credentials = forms.CharField(
         required=False,
         max_length=300,
-        help_text=f"Where user:password is stored: env:{VARIABLE}… or file:/… The registry doesn't store passwords.",
+        help_text=f"Where user:password is stored: env:{VARIABLE_PREFIX}… or file:/… The registry doesn't store passwords.",
         widget=forms.TextInput(attrs={"autocomplete": "off", "spellcheck": "false"}),
     )
     is_active = forms.BooleanField(required=False, initial=True, label="In use")

@@ -23,10 +23,10 @@ from console.people import signed_in
 from console.requests import PageRequest
 from registry import permissions
 from registry.dead_letters import actions, edits, sources
-from registry.dead_letters.edits import EditedMeanwhile, Start
+from registry.dead_letters.edits import EditedMeanwhile, EditStart
 from registry.dead_letters.hidden_values import HiddenValues
-from registry.dead_letters.masking import MAX_SHOWN_LENGTH, ShownHeader
-from registry.dead_letters.redrives.route import Clause, route_of
+from registry.dead_letters.masking import MAX_SHOWN_LENGTH, MaskedHeader
+from registry.dead_letters.redrives.route import Clause, load_route
 from registry.errors import DomainError
 from registry.models import DeadLetter, Person
 from registry.services.text import normalize_like_browser
@@ -130,7 +130,7 @@ def _edited(request: PageRequest, held: DeadLetter, by: Person) -> HttpResponse:
         )
     except EditedMeanwhile as clash:
         theirs = edits.start(held, base=clash.newest.pk, by=by)
-        rows = edit_diffs.rows(edits.against(theirs, body, headers))
+        rows = edit_diffs.rows(edits.compare_input(theirs, body, headers))
         more = {"clash": clash, "theirs": theirs, "rows": rows, "problems": []}
         context = _form(held, edits.start(held, base=base, by=by), seen=clash.newest.pk, posted=posted) | more
         return render(request, EDIT, context, status=status_of(clash))
@@ -150,7 +150,7 @@ def raw(request: PageRequest, letter: int) -> HttpResponse:
         pk=letter,
         source__in=permissions.select_readable_sources(by),
     )
-    return _file(held, actions.raw(held, by=by))
+    return _file(held, actions.download_unmasked(held, by=by))
 
 
 def _file(held: DeadLetter, body: bytes) -> HttpResponse:
@@ -167,11 +167,11 @@ def _acted(request: PageRequest, held: DeadLetter, by: Person) -> HttpResponse:
     posted, act = request.POST, request.POST.get("act", "")
     why = posted.get("why", "")
     if act == "note":
-        actions.note(held, text=posted.get("text", ""), by=by)
+        actions.add_note(held, text=posted.get("text", ""), by=by)
         messages.success(request, "Note added.")
     elif act in ("arrived", "lost"):
-        settled = actions.settle_uncertain(held, arrived=act == "arrived", why=why, by=by)
-        messages.success(request, f"It {actions.SETTLED[settled.state]}.")
+        settled = actions.settle_uncertain(held, arrived=act == "arrived", reason=why, by=by)
+        messages.success(request, f"It {actions.SETTLED_LABELS[settled.state]}.")
     elif act in ACTS:
         became, do = ACTS[act]
         done = do(held.source, [held.pk], why, by)
@@ -192,7 +192,7 @@ def _place(context: dict[str, Any]) -> str:
 
 def _whole(held: DeadLetter, by: Person) -> dict[str, Any]:
     """Return the template context of a message's page."""
-    shown = actions.shown(held, by=by)
+    shown = actions.get_masked_content(held, by=by)
     design = held.source.integration.in_force
     tries = held.redrive_attempts.select_related("item__job__requested_by").defer("item__job__plan")
     return {
@@ -202,7 +202,7 @@ def _whole(held: DeadLetter, by: Person) -> dict[str, Any]:
         "shown": shown,
         "died": causes.died(shown.headers),
         "headers": [causes.row(each) for each in shown.headers],
-        "facts": {name: held.facts[name] for name in sources.searched_by(held.source) if name in held.facts},
+        "facts": {name: held.facts[name] for name in sources.list_searchable_names(held.source) if name in held.facts},
         "trace": _trace(shown.headers),
         "tracing": design.record.monitoring.tracing if design else None,
         "hidden": [(path, visible_text.named(path)) for path in shown.hidden[:MAX_HIDDEN]],
@@ -212,13 +212,13 @@ def _whole(held: DeadLetter, by: Person) -> dict[str, Any]:
         "tries": [(each, letter_history.outcome(each)) for each in tries.order_by("-number")[:MAX_MOVES]],
         "lineage": _lineage(held),
         "may_redrive": permissions.may_redrive(by),
-        "may_reopen": held.state in actions.REOPENS and shown.form != "gone",
+        "may_reopen": held.state in actions.REOPENABLE and shown.form != "gone",
         "is_decided_on": held.state in DECIDED_ON,
         "may_reveal": permissions.may_reveal(by),
     }
 
 
-def _trace(headers: Iterable[ShownHeader]) -> str:
+def _trace(headers: Iterable[MaskedHeader]) -> str:
     """Return the ID of the trace that the message belongs to, or an empty string."""
     found = (TRACEPARENT.fullmatch(each.value.strip()) for each in headers if each.name.lower() == "traceparent")
     return next((each[1] for each in found if each), "")
@@ -237,11 +237,11 @@ def _edits(held: DeadLetter, hidden: HiddenValues, by: Person) -> list[Edited]:
     made: Any = held.edits.select_related("by").order_by("-pk")
     newest = list(made[:MAX_COMPARED])
     older = made.defer("body", "headers")[MAX_COMPARED:MAX_EDITS] if len(newest) == MAX_COMPARED else []
-    diffs = edits.edit_diffs_of(held, newest, by=by) if newest else {}
+    diffs = edits.diff_edits(held, newest, by=by) if newest else {}
     return edit_diffs.edited(held, [*newest, *older], diffs, hidden)
 
 
-def _form(held: DeadLetter, start: Start, *, seen: int, posted: QueryDict | None = None) -> dict[str, Any]:
+def _form(held: DeadLetter, start: EditStart, *, seen: int, posted: QueryDict | None = None) -> dict[str, Any]:
     """Return the form's context: the starting values of an edit, or the typed values."""
     fields = [FormRow(each.name, each.value, each.fixed_because, each.is_locked) for each in start.headers]
     body = normalize_like_browser(start.shown.body)
@@ -276,6 +276,6 @@ def _typed_headers(posted: QueryDict) -> list[tuple[str, str]]:
 
 def _clause(held: DeadLetter) -> Clause | None:
     """Return the clause of the design in force that advises against a redrive, if there is one."""
-    route = route_of(held.source)
-    found: Any = DeadLetter.objects.filter(pk=held.pk).annotate(**route.failures())
-    return route.clause(*found.values_list("failed_status", "failed_code").get())
+    route = load_route(held.source)
+    found: Any = DeadLetter.objects.filter(pk=held.pk).annotate(**route.build_failure_annotations())
+    return route.find_forbidding_clause(*found.values_list("failed_status", "failed_code").get())

@@ -13,7 +13,7 @@ from console.list_pages import MAX_CHOICES, Choice
 from console.listings import plain
 from console.numbers import number
 from registry.dead_letters import sources
-from registry.dead_letters.redrives.selector import AGES, Selector, read_facts
+from registry.dead_letters.redrives.selector import AGES, Selector, parse_facts
 from registry.errors import Invalid
 from registry.models import ME, NOBODY, DeadLetter, DeadLetterGroup, DeadLetterSource, Person
 from registry.models.letters import DeadLetterQuerySet
@@ -56,7 +56,7 @@ class LetterFilters:
         """Read the filters from a query. Facts are written as `fact=tenant=nl`; a form adds one as `fact_name` and
         `fact_value`.
         """
-        facts = read_facts((plain(each, max_length=2 * MAX_LENGTH) for each in query.getlist("fact")), source)
+        facts = parse_facts((plain(each, max_length=2 * MAX_LENGTH) for each in query.getlist("fact")), source)
         name, value = (plain(query.get(each, ""), max_length=MAX_LENGTH) for each in ("fact_name", "fact_value"))
         facts |= {name: value} if name else {}
         texts = {each: plain(query.get(each, ""), max_length=MAX_LENGTH) for each in TEXTS}
@@ -79,11 +79,11 @@ class LetterFilters:
         given: dict[str, Any] = {name: value for name, value in self.texts.items() if name != "state"}
         given |= {"facts": self.facts, "group": number(self.texts["group"]) or self.texts["group"]}
         given["letters"] = [number(each) or each for each in self.marked]
-        return Selector.read(given, by=by).known_to(source)
+        return Selector.read(given, by=by).require_searchable(source)
 
     def letters(self, source: DeadLetterSource, by: Person) -> DeadLetterQuerySet:
         """Return the matching messages, unordered. Raises Invalid."""
-        rows = self.selector(source, by).of(source)
+        rows = self.selector(source, by).select(source)
         return rows.of_state(self.state) if self.state else rows
 
     @property
@@ -129,7 +129,7 @@ def menus(source: DeadLetterSource, asked: LetterFilters) -> dict[str, Any]:
         # Options cannot contain badges for invisible characters. Errors that need one can be found through their cause.
         "errors": dict.fromkeys(each for each in errors if visible_text.named(each) == each),
         "assignees": _assignees(source, asked.texts["assignee"]),
-        "fact_names": sources.searched_by(source),
+        "fact_names": sources.list_searchable_names(source),
     }
 
 

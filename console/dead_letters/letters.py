@@ -26,7 +26,7 @@ from console.people import signed_in
 from console.requests import PageRequest
 from registry import permissions
 from registry.dead_letters import actions, edits, guarantees, reading_modes, trends
-from registry.dead_letters.redrives.route import Clause, Route, route_of
+from registry.dead_letters.redrives.route import Clause, Route, load_route
 from registry.errors import DomainError, Invalid, NotAllowed
 from registry.models import DeadLetter, DeadLetterGroup, DeadLetterSource, Page, Person, count_capped, paginate
 from registry.models.letters import UNDECIDED, select_undecided
@@ -46,9 +46,9 @@ State = DeadLetter.State
 LIST = "console/dead_letters/letters.html"
 Act = Callable[[DeadLetterSource, Iterable[int], str, Person], int]
 ACTS: Mapping[str, tuple[str, Act]] = {
-    "park": ("parked", lambda source, keys, why, by: actions.park(source, keys, why=why, by=by)),
-    "reopen": ("open again", lambda source, keys, why, by: actions.reopen(source, keys, why=why, by=by)),
-    "archive": ("archived", lambda source, keys, why, by: actions.archive(source, keys, why=why, by=by)),
+    "park": ("parked", lambda source, keys, why, by: actions.park(source, keys, reason=why, by=by)),
+    "reopen": ("open again", lambda source, keys, why, by: actions.reopen(source, keys, reason=why, by=by)),
+    "archive": ("archived", lambda source, keys, why, by: actions.archive(source, keys, reason=why, by=by)),
     "take": ("assigned to you", lambda source, keys, why, by: actions.assign(source, keys, to=by, by=by)),
     "leave": ("assigned to no one", lambda source, keys, why, by: actions.assign(source, keys, to=None, by=by)),
 }
@@ -62,7 +62,7 @@ def dead_letters(request: PageRequest) -> HttpResponse:
     rows = list(found.order_by(Coalesce("oldest_at", "open_since").asc(nulls_last=True), "pk")[: MAX_SOURCES + 1])
     context = {
         "sources": rows[:MAX_SOURCES],
-        "charts": {key: charts.day(counts) for key, counts in trends.depths(each.pk for each in rows).items()},
+        "charts": {key: charts.day(counts) for key, counts in trends.load_depths(each.pk for each in rows).items()},
         "is_cut": len(rows) > MAX_SOURCES,
         "counted_up_to": COUNTED_UP_TO,
     }
@@ -79,19 +79,21 @@ def source(request: PageRequest, source: int) -> HttpResponse:
         opened=count_capped(select_undecided("group"), up_to=COUNTED_UP_TO), newest=Subquery(newest[:1])
     )
     page = paginate(groups, order="-last_at", cursor=cursor, size=GROUPS_SHOWN)
-    route, levels = route_of(held), trends.of_source(held)
+    route, levels = load_route(held), trends.load_source_levels(held)
     states, ages = _counted(held)
     most = max(count for _, count in ages)
     context = {
         "source": held,
-        "risk": reading_modes.risk(held, held.mode),
-        "grade": guarantees.grade(route),
+        "risk": reading_modes.describe_risk(held, held.mode),
+        "grade": guarantees.get_redrive_guarantee(route),
         "depths": charts.depths(levels),
         "oldest": charts.ages(levels),
         "ages": [(name, count, charts.share(count, most)) for name, count in ages] if most else [],
         "page": page,
-        "trends": {key: charts.trend(each) for key, each in trends.of_groups(row.pk for row in page.rows).items()},
-        "silence": route.silence,
+        "trends": {
+            key: charts.trend(each) for key, each in trends.load_group_trends(row.pk for row in page.rows).items()
+        },
+        "silence": route.no_clause_reason,
         "clauses": _clauses(route, [each.newest for each in page.rows if each.newest]),
         "states": states,
         "counted_up_to": COUNTED_UP_TO,
@@ -132,7 +134,7 @@ def found(request: PageRequest, source: int) -> HttpResponse:
         "menus": letter_filters.menus(held, asked),
         "may_redrive": may_redrive,
         "may_redrive_all": may_redrive and held.reads and asked.state in ("", State.OPEN),
-        "fixed": {each.letter_id: each for each in edits.newest([row.pk for row in page.rows])},
+        "fixed": {each.letter_id: each for each in edits.select_newest([row.pk for row in page.rows])},
         "refused": problems_of(refused) if refused else [],
         "marked": _marked(request),
         "why": request.POST.get("why", ""),
@@ -161,9 +163,9 @@ def readable(source: int, by: Person) -> DeadLetterSource:
 def _clauses(route: Route, keys: list[int]) -> dict[int, Clause]:
     """Return the clauses of the design in force about the errors of these messages, where there are any."""
     found: Any = DeadLetter.objects.filter(pk__in=keys)
-    failed = found.annotate(**route.failures())
+    failed = found.annotate(**route.build_failure_annotations())
     said = failed.values_list("pk", "failed_status", "failed_code")
-    return {key: clause for key, status, code in said if (clause := route.says(status, code))}
+    return {key: clause for key, status, code in said if (clause := route.find_clause(status, code))}
 
 
 def _counted(held: DeadLetterSource) -> tuple[list[tuple[DeadLetter.State, int]], list[tuple[str, int]]]:

@@ -24,7 +24,7 @@ from console.requests import PageRequest
 from registry import permissions
 from registry.dead_letters import actions, edits
 from registry.dead_letters.redrives import jobs
-from registry.dead_letters.redrives.plan import Plan, expected_seconds, make_plan
+from registry.dead_letters.redrives.plan import Plan, estimate_seconds, make_plan
 from registry.dead_letters.redrives.selector import Selector
 from registry.errors import DomainError, Invalid
 from registry.models import (
@@ -148,7 +148,7 @@ def _at_rate(source: DeadLetterSource, plan: Plan, typed: str) -> tuple[Plan, li
     if rate is None or not 1 <= rate <= most:
         fix = f"Write 1 to {most:,} messages per minute."
         return plan, [Problem("rate_per_minute", "is out of range", fix)]
-    return replace(plan, rate_per_minute=rate, expected_seconds=expected_seconds(source, plan.sending, rate)), []
+    return replace(plan, rate_per_minute=rate, expected_seconds=estimate_seconds(source, plan.sending, rate)), []
 
 
 def _begun(source: DeadLetterSource, selector: Selector, plan: Plan, posted: QueryDict, by: Person) -> RedriveJob:
@@ -165,7 +165,7 @@ def _begun(source: DeadLetterSource, selector: Selector, plan: Plan, posted: Que
             f"The redrive would now send {letters_now}, but you confirmed {posted.get('seen', '')[:9] or 'none'}.",
             "Check the plan again. Nothing was sent.",
         )
-    return jobs.begin(
+    return jobs.create_and_start(
         source,
         selector,
         reason=_folded(posted.get("reason", "")),
@@ -179,26 +179,26 @@ def _begun(source: DeadLetterSource, selector: Selector, plan: Plan, posted: Que
 
 def _seconds(by: Person) -> list[Person]:
     """Return some of the users who could approve a redrive that this user requests."""
-    return list(jobs.seconds(RedriveJob(requested_by=by))[:MAX_NAMED])
+    return list(jobs.select_approvers(RedriveJob(requested_by=by))[:MAX_NAMED])
 
 
 def _edits(held: DeadLetterSource, selector: Selector) -> list[PayloadEdit]:
     """Return the newest edits of the messages that would be sent."""
-    chosen = selector.of(held).of_state(DeadLetter.State.OPEN).exclude(origin_conflict__gt="").values("pk")
-    return list(edits.newest(chosen)[:MAX_NAMED])
+    chosen = selector.select(held).of_state(DeadLetter.State.OPEN).exclude(origin_conflict__gt="").values("pk")
+    return list(edits.select_newest(chosen)[:MAX_NAMED])
 
 
 def _standing(request: PageRequest, held: RedriveJob, by: Person) -> dict[str, Any]:
-    progress = jobs.progress(held)
+    progress = jobs.get_progress(held)
     parts, outcomes = redrive_progress.parts(progress), redrive_progress.outcomes(progress)
     labels = {each.state: each.label for each in (*parts, *outcomes)} | {EDITED: "Edited"}
     show = request.GET.get("show", "") if request.GET.get("show") in labels else ""
     items = RedriveItem.objects.filter(job=held).select_related("letter", "edit__by")
     items = items.defer("letter__facts", "edit__body", "edit__headers")
     edited = items.filter(edit__isnull=False)
-    items = edited if show == EDITED else items.filter(jobs.COUNTED[show]) if show else items
+    items = edited if show == EDITED else items.filter(jobs.PROGRESS_FILTERS[show]) if show else items
     is_over, now = held.state in jobs.ENDED, timezone.now()
-    until = jobs.may_return_until(held) if is_over else None
+    until = jobs.get_return_deadline(held) if is_over else None
     awaits = held.state == RedriveJob.State.AWAITING_APPROVAL
     may_redrive = permissions.may_redrive(by)
     may_second = not is_over and permissions.may_approve_redrive(by, held)
@@ -224,7 +224,7 @@ def _standing(request: PageRequest, held: RedriveJob, by: Person) -> dict[str, A
         "may_read": may_redrive or permissions.may_read_messages(by, held.source_id),
         "note_label": _note_label(may),
         "how": HOW,
-        "seconds": jobs.seconds(held)[:MAX_NAMED] if awaits else [],
+        "seconds": jobs.select_approvers(held)[:MAX_NAMED] if awaits else [],
         "show": show,
         "shown": labels.get(show, ""),
         "has_edited": awaits and edited.exists(),
@@ -277,8 +277,8 @@ def _done(held: RedriveJob, by: Person, posted: QueryDict) -> str:
 def _settled(held: RedriveJob, by: Person, act: str, letter: str, why: str) -> str:
     found = DeadLetter.objects.select_related("source__integration", "source__broker__environment")
     uncertain = get_object_or_404(found.filter(items__job=held), pk=number(letter) or 0)
-    settled = actions.settle_uncertain(uncertain, arrived=act == "arrived", why=why, by=by)
-    return f"Message {settled.pk} {actions.SETTLED[settled.state]}."
+    settled = actions.settle_uncertain(uncertain, arrived=act == "arrived", reason=why, by=by)
+    return f"Message {settled.pk} {actions.SETTLED_LABELS[settled.state]}."
 
 
 def _start(held: RedriveJob, by: Person, note: str) -> str:
@@ -292,7 +292,7 @@ def _approve(held: RedriveJob, by: Person, note: str) -> str:
 
 
 def _pause(held: RedriveJob, by: Person, note: str) -> str:
-    jobs.pause(held, why=note, by=by)
+    jobs.pause(held, reason=note, by=by)
     return "Paused. Nothing is sent until someone resumes it."
 
 
@@ -302,8 +302,8 @@ def _resume(held: RedriveJob, by: Person, note: str) -> str:
 
 
 def _cancel(held: RedriveJob, by: Person, note: str) -> str:
-    waiting = jobs.progress(held).waiting
-    jobs.cancel(held, why=note, by=by)
+    waiting = jobs.get_progress(held).waiting
+    jobs.cancel(held, reason=note, by=by)
     return f"It is cancelled. {waiting:,} {'message' if waiting == 1 else 'messages'} that were waiting are open again."
 
 

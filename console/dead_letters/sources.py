@@ -19,8 +19,8 @@ from console.requests import PageRequest
 from registry import permissions
 from registry.dead_letters import designs, failure_headers, guarantees, reading_modes
 from registry.dead_letters import sources as keeping
-from registry.dead_letters.designs import Proposal
-from registry.dead_letters.redrives.route import route_of
+from registry.dead_letters.designs import SourceProposal
+from registry.dead_letters.redrives.route import load_route
 from registry.errors import DomainError, Invalid
 from registry.models import Broker, DeadLetterSource, Environment, Integration, Person, count_capped
 from registry.models.letters import select_undecided
@@ -63,7 +63,7 @@ def new(request: PageRequest, slug: str) -> HttpResponse:
     record = integration.in_force.record if integration.in_force else None
     topics = [each.name for each in record.topics if each.name] if record else []
     asked = {name: request.GET.get(name, "") for name in ("topic", "place", "broker")}
-    asked["topic"] = asked["topic"] or failure_headers.belongs_to(asked["place"], topics)
+    asked["topic"] = asked["topic"] or failure_headers.guess_topic(asked["place"], topics)
     form = SourceForm(request.POST or None, topics=topics, initial=asked | {"broker": number(asked["broker"])})
     if request.method == "POST" and form.is_valid():
         given = form.as_said()
@@ -99,7 +99,7 @@ def keep(request: PageRequest, source: int) -> HttpResponse:
                 return redirect("source-settings", held.pk)
         except DomainError as refused:
             problems, status = sentences(refused, LABELS), status_of(refused)
-    route = route_of(held)
+    route = load_route(held)
     context = subject.head(integration, by=by, tab="dead-letters") | {
         "source": held,
         "form": form,
@@ -107,9 +107,9 @@ def keep(request: PageRequest, source: int) -> HttpResponse:
         "mode_seen": request.POST.get("mode_seen", held.mode),
         "agreed_label": AGREED,
         "problems": problems,
-        "grade": guarantees.grade(route),
-        "taken_in": guarantees.taken_in(held),
-        "by_design": guarantees.designed_policy(route).label,
+        "grade": guarantees.get_redrive_guarantee(route),
+        "taken_in": guarantees.get_collection_guarantee(held),
+        "by_design": guarantees.get_designed_policy(route).label,
     }
     return render(request, "console/dead_letters/sources/settings.html", context, status=422 if form.errors else status)
 
@@ -134,15 +134,18 @@ def _saved(held: DeadLetterSource, form: KeptForm, posted: QueryDict, by: Person
 
 
 def _ways(source: DeadLetterSource, posted: QueryDict) -> list[Way]:
-    possible, agreed = reading_modes.modes(source), posted.getlist("agreed")
+    possible, agreed = reading_modes.list_modes(source), posted.getlist("agreed")
     chosen = posted.get("mode") if posted.get("mode") in possible else source.mode
     modes = (DeadLetterSource.Mode(each) for each in possible)
-    return [Way(each, each.label, reading_modes.risk(source, each), each == chosen, each in agreed) for each in modes]
+    return [
+        Way(each, each.label, reading_modes.describe_risk(source, each), each == chosen, each in agreed)
+        for each in modes
+    ]
 
 
-def _proposed(integration: Integration) -> list[tuple[Environment, list[Proposal]]]:
+def _proposed(integration: Integration) -> list[tuple[Environment, list[SourceProposal]]]:
     """Return the proposed sources by environment, without environments that have none."""
-    found = [(place, designs.proposals(integration, place)) for place in _with_brokers()]
+    found = [(place, designs.propose_sources(integration, place)) for place in _with_brokers()]
     return [(place, proposals) for place, proposals in found if proposals]
 
 

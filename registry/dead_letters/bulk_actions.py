@@ -18,20 +18,20 @@ MAX_AT_ONCE = 10_000
 """The maximum number of messages one bulk action changes, which takes a few seconds."""
 BATCH = 1_000
 State = DeadLetter.State
-Do = Callable[["Sweep", list[int], str, Person], int]
+ActionFunction = Callable[["BulkPreview", list[int], str, Person], int]
 
 
 @dataclass(frozen=True, slots=True)
-class Act:
+class BulkAction:
     """A bulk action: the states it applies to, and the function that runs it."""
 
     takes: tuple[State, ...]
-    do: Do
+    do: ActionFunction
     needs_reason: bool = True
 
 
 @dataclass(frozen=True, slots=True)
-class Seen:
+class Confirmation:
     """What the user saw before they confirmed an action. The action applies to nothing else, even if it is confirmed
     twice.
     """
@@ -44,7 +44,7 @@ class Seen:
 
 
 @dataclass(frozen=True, slots=True)
-class Sweep:
+class BulkPreview:
     """The effect an action would have. A count above MAX_AT_ONCE means "more than that"."""
 
     source: DeadLetterSource
@@ -55,10 +55,10 @@ class Sweep:
     """The number of matching messages in each state the action applies to."""
     others: int
     """The number of matching messages in other states."""
-    fitting: int
+    eligible_count: int
     count: int
     """The number of messages the action would change."""
-    seen: Seen
+    seen: Confirmation
     second_because: str = ""
     """Why a second user is needed; "" if none is."""
 
@@ -69,84 +69,95 @@ class Sweep:
 
 
 @dataclass(frozen=True, slots=True)
-class Swept:
+class BulkOutcome:
     """The result of a bulk action."""
 
     done: int
-    stopped: Conflict | None = None
+    error: Conflict | None = None
 
 
-ACTS: Mapping[str, Act] = {
-    "archive": Act(actions.ARCHIVES, lambda sweep, keys, why, by: actions.archive(sweep.source, keys, why=why, by=by)),
-    "park": Act(actions.PARKS, lambda sweep, keys, why, by: actions.park(sweep.source, keys, why=why, by=by)),
-    "reopen": Act(actions.REOPENS, lambda sweep, keys, why, by: actions.reopen(sweep.source, keys, why=why, by=by)),
-    "take": Act(
+BULK_ACTIONS: Mapping[str, BulkAction] = {
+    "archive": BulkAction(
+        actions.ARCHIVABLE,
+        lambda preview, keys, reason, by: actions.archive(preview.source, keys, reason=reason, by=by),
+    ),
+    "park": BulkAction(
+        actions.PARKABLE, lambda preview, keys, reason, by: actions.park(preview.source, keys, reason=reason, by=by)
+    ),
+    "reopen": BulkAction(
+        actions.REOPENABLE, lambda preview, keys, reason, by: actions.reopen(preview.source, keys, reason=reason, by=by)
+    ),
+    "take": BulkAction(
         (State.OPEN, State.PARKED, State.UNCERTAIN),
-        lambda sweep, keys, why, by: actions.assign(sweep.source, keys, to=by, by=by),
+        lambda preview, keys, reason, by: actions.assign(preview.source, keys, to=by, by=by),
         needs_reason=False,
     ),
-    "discard": Act(
-        actions.DISCARDS,
-        lambda sweep, keys, why, by: actions.discard(sweep.source, keys, why=why, by=by, among=sweep.fitting),
+    "discard": BulkAction(
+        actions.DISCARDABLE,
+        lambda preview, keys, reason, by: actions.discard(
+            preview.source, keys, reason=reason, by=by, batch_total=preview.eligible_count
+        ),
     ),
 }
 
 
-def look(source: DeadLetterSource, rows: DeadLetterQuerySet, act: str, *, by: Person) -> Sweep:
+def build_preview(source: DeadLetterSource, rows: DeadLetterQuerySet, action: str, *, by: Person) -> BulkPreview:
     """Return the effect this action would have on these messages, without changing anything."""
     permissions.require_letter_editor(by)
-    takes = ACTS[act].takes
+    from_states = BULK_ACTIONS[action].takes
     rows = rows.order_by()
-    fit = rows.of_state(*takes)
-    fitting = _counted(fit)
-    second_because = actions.needs_second(source, fitting, by=by) if act == "discard" and fitting else ""
+    eligible = rows.of_state(*from_states)
+    eligible_count = _count_capped(eligible)
+    second_because = (
+        actions.explain_second_person(source, eligible_count, by=by) if action == "discard" and eligible_count else ""
+    )
     if second_because:
-        found = fit.of_state(State.ARCHIVED).exclude(moved_by=by)
-    elif act == "reopen":
-        found = fit.filter(payload__isnull=False)
+        letters = eligible.of_state(State.ARCHIVED).exclude(moved_by=by)
+    elif action == "reopen":
+        letters = eligible.filter(payload__isnull=False)
     else:
-        found = fit.exclude(assignee=by) if act == "take" else fit
-    count = _counted(found)
-    return Sweep(
+        letters = eligible.exclude(assignee=by) if action == "take" else eligible
+    count = _count_capped(letters)
+    return BulkPreview(
         source=source,
-        act=act,
-        found=found,
-        states={state: held for state in takes if (held := _counted(rows.of_state(state)))},
-        others=_counted(rows.exclude(state__in=takes)),
-        fitting=fitting,
+        act=action,
+        found=letters,
+        states={state: state_count for state in from_states if (state_count := _count_capped(rows.of_state(state)))},
+        others=_count_capped(rows.exclude(state__in=from_states)),
+        eligible_count=eligible_count,
         count=count,
         second_because=second_because,
-        seen=Seen(
+        seen=Confirmation(
             count=min(count, MAX_AT_ONCE),
             newest=DeadLetter.objects.aggregate(newest=Max("pk"))["newest"] or 0,
-            last=_keys(found)[MAX_AT_ONCE - 1 : MAX_AT_ONCE].first() or 0 if count > MAX_AT_ONCE else 0,
+            last=_select_keys(letters)[MAX_AT_ONCE - 1 : MAX_AT_ONCE].first() or 0 if count > MAX_AT_ONCE else 0,
         ),
     )
 
 
-def sweep(planned: Sweep, seen: Seen, *, why: str, by: Person) -> Swept:
+def apply(preview: BulkPreview, confirmation: Confirmation, *, reason: str, by: Person) -> BulkOutcome:
     """Apply the action to the messages the user saw. Messages whose state has changed since are skipped."""
-    found = planned.found.filter(pk__lte=seen.newest)
-    if last := DeadLetter.objects.filter(pk=seen.last, source=planned.source).first():
-        found = found.filter(Q(died_at__gt=last.died_at) | Q(died_at=last.died_at, pk__gte=last.pk))
-    keys = list(_keys(found)[: min(max(seen.count, 0), MAX_AT_ONCE)])
+    letters = preview.found.filter(pk__lte=confirmation.newest)
+    if last := DeadLetter.objects.filter(pk=confirmation.last, source=preview.source).first():
+        letters = letters.filter(Q(died_at__gt=last.died_at) | Q(died_at=last.died_at, pk__gte=last.pk))
+    keys = list(_select_keys(letters)[: min(max(confirmation.count, 0), MAX_AT_ONCE)])
     if not keys:
         raise Conflict("None of the selected messages can be changed this way.", "Reload the page.")
-    do, done = ACTS[planned.act].do, 0
+    run, count = BULK_ACTIONS[preview.act].do, 0
     for start in range(0, len(keys), BATCH):
         try:
-            done += do(planned, keys[start : start + BATCH], why, by)
-        except Conflict as stopped:
-            if not done:
+            count += run(preview, keys[start : start + BATCH], reason, by)
+        except Conflict as error:
+            if not count:
                 raise
-            return Swept(done, stopped)
-    return Swept(done)
+            return BulkOutcome(count, error)
+    return BulkOutcome(count)
 
 
-def _keys(rows: DeadLetterQuerySet) -> "QuerySet[DeadLetter, int]":
+def _select_keys(rows: DeadLetterQuerySet) -> "QuerySet[DeadLetter, int]":
     """Return the keys in the order of the message list, which its indexes support."""
     return rows.order_by("-died_at", "-pk").values_list("pk", flat=True)
 
 
-def _counted(rows: DeadLetterQuerySet) -> int:
+def _count_capped(rows: DeadLetterQuerySet) -> int:
     return rows[: MAX_AT_ONCE + 1].count()

@@ -13,8 +13,8 @@ from django.utils import timezone
 
 from registry.dead_letters import brokers, connections, message_store, refreshing, retention, sources
 from registry.dead_letters.brokers import BrokerError
-from registry.dead_letters.leases import MAX_RUN_S, LostLease, Reader, claim, release, unexpected
-from registry.dead_letters.message_store import Kept, expect, forget_unsettled, keep_patiently
+from registry.dead_letters.leases import MAX_RUN_S, LostLease, SourceLease, claim, release, report_unexpected
+from registry.dead_letters.message_store import StoredBatch, expect_redelivery, forget_unsettled, store_with_retries
 from registry.models import DeadLetterSource, DepthReading, GroupHour
 from registry.models.sources import READINGS_KEPT_DAYS
 
@@ -31,103 +31,106 @@ drop it after 20 deliveries, so an error that will probably recur isn't retried 
 def collect_all(*, limit: int = MAX_AT_ONCE) -> int:
     """Collect from all sources that are read, the least recently read first. Return the number of messages."""
     deadline = time.monotonic() + MAX_RUN_S
-    reads = DeadLetterSource.objects.active().exclude(mode=DeadLetterSource.Mode.COUNTS)
-    due = reads.without_lease(timezone.now()).order_by(F("looked_at").asc(nulls_first=True), "id")
-    taken = 0
+    read_sources = DeadLetterSource.objects.active().exclude(mode=DeadLetterSource.Mode.COUNTS)
+    due = read_sources.without_lease(timezone.now()).order_by(F("looked_at").asc(nulls_first=True), "id")
+    count = 0
     for key in list(due.values_list("pk", flat=True)):
         if time.monotonic() > deadline:
             break
-        taken += collect(key, limit=limit)
+        count += collect(key, limit=limit)
     refreshing.refresh_all()
-    return taken
+    return count
 
 
 def collect(source_pk: int, *, limit: int = MAX_AT_ONCE) -> int:
     """Collect from one source. Return 0 if another worker is reading it. Errors are recorded at the source."""
-    began = timezone.now()
+    started_at = timezone.now()
     reader = claim(source_pk)
     if reader is None:
         return 0
-    source, taken, trouble, is_end, rest = reader.source, 0, "", False, None
+    source, count, trouble, is_end, pause = reader.source, 0, "", False, None
     try:
         with connections.open(source.broker, source.place, source.place_kind) as broker:
-            for batch in _batches(broker, reader):
-                taken += batch
-                if taken >= limit:
+            for batch_count in _collect_batches(broker, reader):
+                count += batch_count
+                if count >= limit:
                     break
             else:
                 is_end = True
     except LostLease:
         log.warning("someone else reads %s by now; what was not committed is theirs", source.place)
-        return taken
-    except BrokerError as problem:
-        trouble = str(problem)
-    except Exception as problem:
+        return count
+    except BrokerError as error:
+        trouble = str(error)
+    except Exception as error:
         # An error at one source must not stop the others. The client's error text may contain a password, so it isn't
         # shown.
-        trouble = unexpected(problem, source)
+        trouble = report_unexpected(error, source)
         if source.mode == DeadLetterSource.Mode.CONSUME:
-            rest = FAILED_WAIT
+            pause = FAILED_WAIT
             trouble += " It is read again in ten minutes, because its queue may count every attempt."
-    release(reader, trouble, through=began if is_end and not trouble else None, rest=rest)
-    return taken
+    release(reader, trouble, through=started_at if is_end and not trouble else None, pause=pause)
+    return count
 
 
 def prune(*, at: datetime | None = None, limit: int = 5_000) -> int:
     """Delete payloads whose retention is over, and counts that no chart shows. Return how many payloads it deleted."""
     now = at or timezone.now()
-    kept_since = now - timedelta(days=READINGS_KEPT_DAYS)
-    DepthReading.objects.filter(minute__lt=kept_since).delete()
-    GroupHour.objects.filter(hour__lt=kept_since).delete()
-    gone = 0
+    cutoff = now - timedelta(days=READINGS_KEPT_DAYS)
+    DepthReading.objects.filter(minute__lt=cutoff).delete()
+    GroupHour.objects.filter(hour__lt=cutoff).delete()
+    deleted_count = 0
     for source in DeadLetterSource.objects.order_by("id"):
-        gone += retention.expire(source, now, limit - gone)
-        if gone >= limit:
+        deleted_count += retention.expire(source, now, limit - deleted_count)
+        if deleted_count >= limit:
             break
-    return gone
+    return deleted_count
 
 
-def _batches(broker: brokers.Broker, reader: Reader) -> Iterator[int]:
+def _collect_batches(broker: brokers.Broker, reader: SourceLease) -> Iterator[int]:
     """Yield the number of new messages in each batch, until the source is empty."""
     if reader.source.mode == DeadLetterSource.Mode.CONSUME:
-        while taken := _take(broker, reader):
-            yield taken.letters
+        while stored_batch := _take(broker, reader):
+            yield stored_batch.letters
     else:
-        yield from _looks(broker, reader)
+        yield from _copy_batches(broker, reader)
 
 
-def _looks(broker: brokers.Broker, reader: Reader) -> Iterator[int]:
+def _copy_batches(broker: brokers.Broker, reader: SourceLease) -> Iterator[int]:
     cursor = reader.source.cursor
     while True:
-        looked = broker.look(cursor, BATCH)
-        if looked.made_anew:
-            _begin_anew(reader)
+        peek_result = broker.peek(cursor, BATCH)
+        if peek_result.is_recreated:
+            _restart_log(reader)
             cursor = ""
             continue
-        if looked.messages or looked.cursor != cursor:
-            cursor = looked.cursor
-            yield message_store.keep(reader, looked.messages, cursor=cursor, skipped=looked.skipped).letters
-        if len(looked.messages) < BATCH and sum(len(each.body) for each in looked.messages) < brokers.MAX_BYTES:
+        if peek_result.messages or peek_result.cursor != cursor:
+            cursor = peek_result.cursor
+            yield message_store.store(reader, peek_result.messages, cursor=cursor, skipped=peek_result.skipped).letters
+        if (
+            len(peek_result.messages) < BATCH
+            and sum(len(message.body) for message in peek_result.messages) < brokers.MAX_BYTES
+        ):
             return
 
 
 @transaction.atomic
-def _begin_anew(reader: Reader) -> None:
+def _restart_log(reader: SourceLease) -> None:
     """Start at the beginning of a log that replaced the old one, and report that uncollected messages of the old one
     are lost.
     """
-    held = reader.held()
-    sources.begin_anew(held)
-    reader.source.generation = held.generation
+    locked_source = reader.lock_source()
+    sources.restart_log(locked_source)
+    reader.source.generation = locked_source.generation
 
 
-def _take(broker: brokers.Broker, reader: Reader) -> "Kept | None":
+def _take(broker: brokers.Broker, reader: SourceLease) -> "StoredBatch | None":
     """Take one batch from the broker: commit it first, then acknowledge it."""
-    with broker.take(BATCH, once_alone=lambda: expect(reader)) as taken:
-        if not taken.messages:
+    with broker.take(BATCH, on_exclusive=lambda: expect_redelivery(reader)) as batch:
+        if not batch.messages:
             return None
-        kept = keep_patiently(reader, taken)
-        is_heard = taken.settle()
-    if is_heard:
-        forget_unsettled(reader, kept.unsettled)
-    return kept
+        stored_batch = store_with_retries(reader, batch)
+        is_acknowledged = batch.acknowledge()
+    if is_acknowledged:
+        forget_unsettled(reader, stored_batch.unsettled)
+    return stored_batch

@@ -18,7 +18,7 @@ from django.utils import timezone
 
 from registry import outgoing_http, permissions
 from registry.dead_letters import addresses, brokers
-from registry.dead_letters.addresses import Address, Door, Misread
+from registry.dead_letters.addresses import Address, Endpoint, InvalidAddress
 from registry.dead_letters.brokers import BrokerError, NoSuchPlace, Place, Unreachable
 from registry.errors import kind_and_place
 from registry.models import Broker, Environment, Person
@@ -27,15 +27,15 @@ from registry.services.text import Validator
 
 log = logging.getLogger(__name__)
 
-VOUCHED_FOR = frozenset({"amqps", "rediss", "kafkas", "https"})
+TLS_SCHEMES = frozenset({"amqps", "rediss", "kafkas", "https"})
 """Schemes that start with TLS: a server without a certificate for the host name receives nothing."""
-VARIABLE = "BROKER_"
+VARIABLE_PREFIX = "BROKER_"
 """The prefix of environment variables with broker passwords. No other variable is read, so that other secrets can't be
 sent to a broker.
 """
 
 
-class Refused(BrokerError):
+class BlockedConnectionError(BrokerError):
     """The operator's settings don't allow this connection. The message says which setting to change."""
 
 
@@ -53,44 +53,44 @@ def save(
 ) -> Broker:
     """Define a broker, or change it. Its name, environment and kind can't be changed."""
     permissions.require_broker_editor(by)
-    reading = Validator()
-    held = Broker.objects.select_for_update(no_key=True).get(pk=broker.pk) if broker else None
-    slug, kind = (held.slug, held.kind) if held else (reading.slug("slug", slug), kind)
+    validator = Validator()
+    row = Broker.objects.select_for_update(no_key=True).get(pk=broker.pk) if broker else None
+    slug, kind = (row.slug, row.kind) if row else (validator.slug("slug", slug), kind)
     if kind not in Broker.Kind.values:
-        reading.add_error("kind", "is not a kind of broker", f"Choose one of {', '.join(Broker.Kind.values)}.")
+        validator.add_error("kind", "is not a kind of broker", f"Choose one of {', '.join(Broker.Kind.values)}.")
     fields = {
-        "url": _url(reading, kind, url),
-        "credentials": _reference(reading, credentials),
+        "url": _validate_url(validator, kind, url),
+        "credentials": _validate_credentials(validator, credentials),
         "is_active": is_active,
     }
-    if held is None and Broker.objects.filter(slug=slug, environment=environment).exists():
-        reading.add_error(
+    if row is None and Broker.objects.filter(slug=slug, environment=environment).exists():
+        validator.add_error(
             "slug", f"already exists in {environment.name}", "Change that broker, or choose another name."
         )
-    reading.done()
-    before = {name: getattr(held, name) for name in fields} if held else {}
-    if held is None:
-        held = Broker.objects.create(slug=slug, environment=environment, kind=kind, created_at=timezone.now(), **fields)
+    validator.done()
+    before = {name: getattr(row, name) for name in fields} if row else {}
+    if row is None:
+        row = Broker.objects.create(slug=slug, environment=environment, kind=kind, created_at=timezone.now(), **fields)
     elif before != fields:
-        Broker.objects.filter(pk=held.pk).update(**fields)
-        held.refresh_from_db()
-        if before["url"] != held.url and held.kind == Broker.Kind.REDIS_STREAMS:
-            _read_from_the_beginning(held)
+        Broker.objects.filter(pk=row.pk).update(**fields)
+        row.refresh_from_db()
+        if before["url"] != row.url and row.kind == Broker.Kind.REDIS_STREAMS:
+            _reset_cursors(row)
     if before != fields:
-        told = {"before": before, "after": fields, "kind": kind}
-        subject = f"broker/{held.environment.slug}/{slug}"
-        events.record("broker.changed" if before else "broker.added", by=by, subject=subject, data=told)
-    return held
+        event_data = {"before": before, "after": fields, "kind": kind}
+        subject = f"broker/{row.environment.slug}/{slug}"
+        events.record("broker.changed" if before else "broker.added", by=by, subject=subject, data=event_data)
+    return row
 
 
-def _read_from_the_beginning(broker: Broker) -> None:
+def _reset_cursors(broker: Broker) -> None:
     """Read all sources of this broker from the beginning, because streams of the same name may have other ids at a new
     address.
 
     Redis can't report this itself. Messages that were already collected are recognized by their id, time and body.
     """
-    read = broker.sources.exclude(cursor="")
-    read.update(cursor="", generation=F("generation") + 1, fence=F("fence") + 1, lease_until=None)
+    read_sources = broker.sources.exclude(cursor="")
+    read_sources.update(cursor="", generation=F("generation") + 1, fence=F("fence") + 1, lease_until=None)
 
 
 @contextmanager
@@ -99,114 +99,116 @@ def open(broker: Broker, name: str, kind: str = "") -> Iterator[brokers.Broker]:
 
     Errors never contain the password, whatever the client reports.
     """
-    secret = _secret(broker.credentials)
+    secret = _read_secret(broker.credentials)
     try:
-        held = _connected(broker, Place(_address(broker, secret), name, kind))
+        client = _connect(broker, Place(_build_url(broker, secret), name, kind))
         try:
-            yield held
+            yield client
         finally:
-            held.close()
-    except BrokerError as problem:
-        raise type(problem)(_without(secret, str(problem))) from None
+            client.close()
+    except BrokerError as error:
+        raise type(error)(_redact(secret, str(error))) from None
 
 
-def _connected(broker: Broker, place: Place) -> brokers.Broker:
+def _connect(broker: Broker, place: Place) -> brokers.Broker:
     """Connect, and replace unexpected client errors, whose text may contain the password in any form."""
     try:
         return brokers.connect(broker.kind, place)
     except BrokerError:
         raise
-    except Exception as problem:
-        kind, where = kind_and_place(problem)
-        log.error("%s while connecting to %s, at %s", kind, broker.slug, where)
+    except Exception as error:
+        kind, location = kind_and_place(error)
+        log.error("%s while connecting to %s, at %s", kind, broker.slug, location)
         raise Unreachable(
             f"The client of {broker.get_kind_display()} fails with {kind}. See the log for details."
         ) from None
 
 
 @dataclass(frozen=True, slots=True)
-class Tried:
+class ConnectionTest:
     """The result of a connection test."""
 
     is_reached: bool
     words: str
 
 
-def tried(broker: Broker, place: str, kind: str = "", *, by: Person) -> Tried:
+def test_connection(broker: Broker, place: str, kind: str = "", *, by: Person) -> ConnectionTest:
     """Test whether the broker responds and has this queue, stream or topic. Nothing is changed there."""
     permissions.require_broker_editor(by)
-    reading = Validator()
-    place = reading.line("place", place, max_length=300)
-    kind = reading.line("place_kind", kind, max_length=20, required=False)
-    reading.done()
+    validator = Validator()
+    place = validator.line("place", place, max_length=300)
+    kind = validator.line("place_kind", kind, max_length=20, required=False)
+    validator.done()
     try:
-        if missing := closed_doors(broker):
-            return Tried(False, f"Connections there are not allowed: add {', '.join(missing)} to BROKER_NETWORKS.")
-        with open(broker, place, kind) as held:
-            lying = held.depth().messages
-            if lying is None:
-                return Tried(
+        if missing := list_missing_networks(broker):
+            return ConnectionTest(
+                False, f"Connections there are not allowed: add {', '.join(missing)} to BROKER_NETWORKS."
+            )
+        with open(broker, place, kind) as client:
+            count = client.depth().messages
+            if count is None:
+                return ConnectionTest(
                     True, f"The broker responds, and {place} exists. The broker did not report the number of messages."
                 )
-    except NoSuchPlace as unknown:
-        return Tried(True, f"The broker responds. {unknown}")
-    except BrokerError as problem:
-        return Tried(False, str(problem))
-    return Tried(True, f"The broker responds: {lying:,} {'message' if lying == 1 else 'messages'} in {place}.")
+    except NoSuchPlace as missing_error:
+        return ConnectionTest(True, f"The broker responds. {missing_error}")
+    except BrokerError as error:
+        return ConnectionTest(False, str(error))
+    return ConnectionTest(True, f"The broker responds: {count:,} {'message' if count == 1 else 'messages'} in {place}.")
 
 
-def closed_doors(broker: Broker) -> list[str]:
+def list_missing_networks(broker: Broker) -> list[str]:
     """Return the networks the operator has to add to BROKER_NETWORKS before the broker can be reached."""
-    address = _read(broker)
+    address = _parse_address(broker)
     if address.socket:
         return [] if _is_own_socket(address.socket) else [broker.url]
     missing: list[str] = []
-    for door in address.doors:
-        found = [door.host] if _is_literal(door.host) else _resolved(door)
-        missing += [_network(each, door.port) for each in found if not _is_allowed(each, door.port)]
+    for endpoint in address.endpoints:
+        ips = [endpoint.host] if _is_literal(endpoint.host) else _resolve(endpoint)
+        missing += [_format_network(ip, endpoint.port) for ip in ips if not _is_allowed(ip, endpoint.port)]
     return missing
 
 
-def _url(reading: Validator, kind: str, value: str) -> str:
-    url = reading.line("url", value, max_length=500)
+def _validate_url(validator: Validator, kind: str, value: str) -> str:
+    url = validator.line("url", value, max_length=500)
     if url and kind in Broker.Kind.values:
         try:
-            addresses.read(kind, url)
-        except Misread as why:
-            reading.add_error("url", why.what, why.fix)
+            addresses.parse(kind, url)
+        except InvalidAddress as error:
+            validator.add_error("url", error.what, error.fix)
     return url
 
 
-def _reference(reading: Validator, value: str) -> str:
+def _validate_credentials(validator: Validator, value: str) -> str:
     """Validate where the password is stored. Whether it exists there is only checked when it is used."""
-    text = reading.line("credentials", value, max_length=300, required=False)
+    text = validator.line("credentials", value, max_length=300, required=False)
     source, _, name = text.partition(":")
-    if text and not (source == "env" and name.startswith(VARIABLE) and name.isidentifier()) and source != "file":
-        reading.add_error(
+    if text and not (source == "env" and name.startswith(VARIABLE_PREFIX) and name.isidentifier()) and source != "file":
+        validator.add_error(
             "credentials",
             "do not say where to find the user name and password",
-            f"Write env:{VARIABLE}… for a variable, or file:/… for a file in {settings.BROKER_SECRETS}.",
+            f"Write env:{VARIABLE_PREFIX}… for a variable, or file:/… for a file in {settings.BROKER_SECRETS}.",
         )
-    elif source == "file" and not _is_kept_apart(Path(name)):
-        reading.add_error("credentials", "name a file elsewhere", f"Put it in {settings.BROKER_SECRETS}.")
+    elif source == "file" and not _is_in_secrets_folder(Path(name)):
+        validator.add_error("credentials", "name a file elsewhere", f"Put it in {settings.BROKER_SECRETS}.")
     return text
 
 
-def _is_kept_apart(path: Path) -> bool:
+def _is_in_secrets_folder(path: Path) -> bool:
     """Whether the file is in the directory that is reserved for broker passwords."""
     return path.resolve().is_relative_to(Path(settings.BROKER_SECRETS).resolve())
 
 
-def _secret(reference: str) -> str:
+def _read_secret(reference: str) -> str:
     """Read user:password from where it is stored. Raises Unreachable."""
     source, _, name = reference.partition(":")
     if not reference:
         return ""
-    if source == "env" and name.startswith(VARIABLE):
+    if source == "env" and name.startswith(VARIABLE_PREFIX):
         if name in os.environ:
             return os.environ[name].strip()
         raise Unreachable(f"The variable {name} is not set, which should hold user:password.")
-    if source != "file" or not _is_kept_apart(Path(name)):
+    if source != "file" or not _is_in_secrets_folder(Path(name)):
         raise Unreachable(f"{reference} is not an allowed folder for broker passwords.")
     try:
         return Path(name).read_text(encoding="utf-8").strip()
@@ -214,72 +216,72 @@ def _secret(reference: str) -> str:
         raise Unreachable(f"The file {name} cannot be read, which should hold user:password.") from None
 
 
-def _address(broker: Broker, secret: str) -> str:
+def _build_url(broker: Broker, secret: str) -> str:
     """Return the checked address to connect to, with user and password."""
-    address = _read(broker)
+    address = _parse_address(broker)
     if address.socket:
         if not _is_own_socket(address.socket):
-            raise Refused("Local sockets are not allowed.")
-        return address.written(())
+            raise BlockedConnectionError("Local sockets are not allowed.")
+        return address.to_url(())
     user, _, password = secret.partition(":")
     login = f"{quote(user, safe='')}:{quote(password, safe='')}@" if secret else ""
-    checked = [_checked(each, address.scheme) for each in address.doors]
+    endpoints = [_check_endpoint(endpoint, address.scheme) for endpoint in address.endpoints]
     # NATS starts without encryption, so connect to the checked IP address: the name might resolve to another one by
     # then.
-    named = {"host": address.doors[0].host} if broker.kind == Broker.Kind.NATS else {}
-    return address.written(checked, login, **named)
+    extra_options = {"host": address.endpoints[0].host} if broker.kind == Broker.Kind.NATS else {}
+    return address.to_url(endpoints, login, **extra_options)
 
 
-def _read(broker: Broker) -> Address:
+def _parse_address(broker: Broker) -> Address:
     """Parse the broker's address, which may have been saved under older, less strict rules. Raises Refused."""
     try:
-        return addresses.read(broker.kind, broker.url if "://" in broker.url else f"{broker.kind}://{broker.url}")
-    except Misread as why:
-        raise Refused(f"The broker's address {why.what}. {why.fix}") from None
+        return addresses.parse(broker.kind, broker.url if "://" in broker.url else f"{broker.kind}://{broker.url}")
+    except InvalidAddress as error:
+        raise BlockedConnectionError(f"The broker's address {error.what}. {error.fix}") from None
 
 
-def _checked(door: Door, scheme: str) -> Door:
+def _check_endpoint(endpoint: Endpoint, scheme: str) -> Endpoint:
     """Replace the host by its checked IP address, or keep its name if a certificate proves it."""
-    addresses = _resolved(door)
-    for each in addresses:
-        if not _is_allowed(each, door.port):
-            named = "" if each == door.host else f"{door.host} is at {each}. "
-            raise Refused(
-                f"{named}Connections there are not allowed: add {_network(each, door.port)} to BROKER_NETWORKS."
+    addresses = _resolve(endpoint)
+    for ip in addresses:
+        if not _is_allowed(ip, endpoint.port):
+            prefix = "" if ip == endpoint.host else f"{endpoint.host} is at {ip}. "
+            raise BlockedConnectionError(
+                f"{prefix}Connections there are not allowed: add {_format_network(ip, endpoint.port)} to BROKER_NETWORKS."
             )
-    return door if scheme in VOUCHED_FOR else Door(addresses[0], door.port)
+    return endpoint if scheme in TLS_SCHEMES else Endpoint(addresses[0], endpoint.port)
 
 
-def _resolved(door: Door) -> list[str]:
+def _resolve(endpoint: Endpoint) -> list[str]:
     try:
-        return outgoing_http.resolved(door.host, door.port)
-    except outgoing_http.Failed as why:
-        raise Unreachable(str(why)) from None
+        return outgoing_http.resolved(endpoint.host, endpoint.port)
+    except outgoing_http.Failed as error:
+        raise Unreachable(str(error)) from None
 
 
 def _is_allowed(address: str, port: int) -> bool:
-    place = outgoing_http.place_of(address)
-    return place is not None and any(
-        place.version == network.version and place in network and wanted in (None, port)
-        for network, wanted in settings.BROKER_NETWORKS
+    ip = outgoing_http.place_of(address)
+    return ip is not None and any(
+        ip.version == network.version and ip in network and allowed_port in (None, port)
+        for network, allowed_port in settings.BROKER_NETWORKS
     )
 
 
-def _network(address: str, port: int) -> str:
-    place = ipaddress.ip_address(address.partition("%")[0])
-    return f"{place}/{place.max_prefixlen}:{port}" if place.version == 4 else f"[{place}/{place.max_prefixlen}]:{port}"
+def _format_network(address: str, port: int) -> str:
+    ip = ipaddress.ip_address(address.partition("%")[0])
+    return f"{ip}/{ip.max_prefixlen}:{port}" if ip.version == 4 else f"[{ip}/{ip.max_prefixlen}]:{port}"
 
 
 def _is_own_socket(path: Path) -> bool:
-    return any(path.resolve().is_relative_to(Path(each).resolve()) for each in settings.BROKER_SOCKETS)
+    return any(path.resolve().is_relative_to(Path(folder).resolve()) for folder in settings.BROKER_SOCKETS)
 
 
 def _is_literal(host: str) -> bool:
     return outgoing_http.place_of(host) is not None
 
 
-def _without(secret: str, text: str) -> str:
+def _redact(secret: str, text: str) -> str:
     _, _, password = secret.partition(":")
-    for each in {secret, password, quote(password, safe="")} - {""}:
-        text = text.replace(each, "…")
+    for variant in {secret, password, quote(password, safe="")} - {""}:
+        text = text.replace(variant, "…")
     return text

@@ -49,14 +49,14 @@ def _delete_redrive(source: DeadLetterSource, key: int) -> None:
     RedriveAttempt.objects.filter(item__job=key).delete()
     RedriveItem.objects.filter(job=key).delete()
     RedriveJob.objects.filter(pk=key).delete()
-    _tell("redrive.deleted", source, {"redrive": key})
+    _record_event("redrive.deleted", source, {"redrive": key})
 
 
 @transaction.atomic
 def _delete_letters(source: DeadLetterSource, originals: QuerySet[DeadLetter]) -> int:
     # While the source is locked, no message can be collected as the return of one of these.
-    held = DeadLetterSource.objects.filter(pk=source.pk)
-    held.select_for_update(no_key=True).get()
+    source_row = DeadLetterSource.objects.filter(pk=source.pk)
+    source_row.select_for_update(no_key=True).get()
     keys = list(originals.order_by("pk").values_list("pk", flat=True)[:BATCH])
     if not keys:
         return 0
@@ -66,8 +66,8 @@ def _delete_letters(source: DeadLetterSource, originals: QuerySet[DeadLetter]) -
         model.objects.filter(letter__in=keys).delete()
     with connection.cursor() as cursor:  # Django refuses to delete rows that protect each other.
         cursor.execute("DELETE FROM registry_deadletter WHERE id = ANY(%s)", [keys])
-    held.update(harvested=F("harvested") - len(keys))
-    _tell("letter.deleted", source, {"messages": len(keys), "lowest_id": min(keys), "highest_id": max(keys)})
+    source_row.update(harvested=F("harvested") - len(keys))
+    _record_event("letter.deleted", source, {"messages": len(keys), "lowest_id": min(keys), "highest_id": max(keys)})
     return len(keys)
 
 
@@ -76,6 +76,6 @@ def _allow_deleting() -> None:
         cursor.execute("SET LOCAL registry.deleting = 'letters'")
 
 
-def _tell(kind: str, source: DeadLetterSource, data: dict[str, Any]) -> None:
+def _record_event(kind: str, source: DeadLetterSource, data: dict[str, Any]) -> None:
     subject = f"integration/{source.integration.slug}"
     events.record(kind, by=None, integration=source.integration, subject=subject, data={"source": source.pk, **data})

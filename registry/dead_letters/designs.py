@@ -11,7 +11,7 @@ from registry.services.live import releases
 
 
 @dataclass(frozen=True, slots=True)
-class Proposal:
+class SourceProposal:
     """A source that the design mentions and that isn't defined yet."""
 
     topic: str
@@ -24,14 +24,14 @@ class Proposal:
     """Whether the topic was guessed from the name of the place."""
 
 
-def served_design(source: DeadLetterSource) -> DesignRecord | None:
+def get_served_design(source: DeadLetterSource) -> DesignRecord | None:
     """Return the design served in the source's environment, or the approved one if none is served there."""
     served = releases.get_in_force(source.integration, source.broker.environment)
     revision = served.revision if served else source.integration.in_force
     return revision.record if revision else None
 
 
-def proposals(integration: Integration, environment: Environment) -> list[Proposal]:
+def propose_sources(integration: Integration, environment: Environment) -> list[SourceProposal]:
     """Suggest a source for each dead letter queue that the approved design names, or that is named like one."""
     if integration.in_force is None:
         return []
@@ -40,29 +40,33 @@ def proposals(integration: Integration, environment: Environment) -> list[Propos
             "topic", flat=True
         )
     )
-    known = {each.slug: each for each in Broker.objects.filter(environment=environment, is_active=True)}
+    brokers = {broker.slug: broker for broker in Broker.objects.filter(environment=environment, is_active=True)}
     topics = integration.in_force.record.topics
-    sounding = _sounding([each.name for each in topics if each.name])
+    guessed_places = _guess_places([topic.name for topic in topics if topic.name])
     return [
-        Proposal(
-            each.name, place, each.broker or "", known.get(broker_slug(each.broker)), is_guess=not each.dead_letter
+        SourceProposal(
+            topic.name,
+            place,
+            topic.broker or "",
+            brokers.get(to_broker_slug(topic.broker)),
+            is_guess=not topic.dead_letter,
         )
-        for each in topics
-        if each.name and each.name not in defined and (place := each.dead_letter or sounding.get(each.name))
+        for topic in topics
+        if topic.name and topic.name not in defined and (place := topic.dead_letter or guessed_places.get(topic.name))
     ]
 
 
-def _sounding(names: Sequence[str]) -> dict[str, str]:
+def _guess_places(names: Sequence[str]) -> dict[str, str]:
     """Map each topic to the first place whose name says that it holds the topic's dead letters."""
-    return {topic: place for place in reversed(names) if (topic := failure_headers.belongs_to(place, names))}
+    return {topic: place for place in reversed(names) if (topic := failure_headers.guess_topic(place, names))}
 
 
-def broker_slug(name: str | None) -> str:
+def to_broker_slug(name: str | None) -> str:
     """Return the catalog's name for a broker of the design."""
     return "-".join((name or "").lower().split())
 
 
-def designed_topic(integration: Integration, name: str) -> Topic | None:
+def find_designed_topic(integration: Integration, name: str) -> Topic | None:
     if integration.in_force is None:
         return None
-    return next((each for each in integration.in_force.record.topics if each.name == name), None)
+    return next((topic for topic in integration.in_force.record.topics if topic.name == name), None)

@@ -42,8 +42,8 @@ _DECODER = json.JSONDecoder(parse_float=Number, parse_int=_read_integer)
 def parse(body: bytes, *, max_bytes: int) -> Any:
     """Parse a body. Raises InvalidRecord if it is invalid or exceeds the limits."""
     has_long_numbers = len(body) <= max_bytes and _LONG_NUMBER.search(body)
-    checked = _STRING_OR_NUMBER.sub(_blank_number, body) if has_long_numbers else body
-    parse_untrusted(checked, "json", max_bytes=max_bytes)
+    checkable_body = _STRING_OR_NUMBER.sub(_blank_number, body) if has_long_numbers else body
+    parse_untrusted(checkable_body, "json", max_bytes=max_bytes)
     return _DECODER.decode(body.decode().removeprefix(BOM))
 
 
@@ -72,7 +72,7 @@ def dump(value: Any, *, indent: int | None = None, sort_keys: bool = False, ensu
             names = sorted(node) if sort_keys else node
             brackets, parts = "{}", [f"{encode(name)}: {write(node[name], depth + 1)}" for name in names]
         else:
-            brackets, parts = "[]", [write(item, depth + 1) for item in node]
+            brackets, parts = "[]", [write(element, depth + 1) for element in node]
         if indent is None:
             return brackets[0] + ", ".join(parts) + brackets[1]
         outer = "\n" + " " * indent * depth
@@ -118,11 +118,11 @@ def _rewrite(text: str, old: Any, new: Any, *, ensure_ascii: bool) -> str:
     if not (old and new and isinstance(old, dict | list) and type(old) is type(new)):
         return dump(new, ensure_ascii=ensure_ascii)
     members = list(_split(text))
-    usual_separator = members[1].separator if len(members) > 1 else "," + members[0].separator
+    default_separator = members[1].separator if len(members) > 1 else "," + members[0].separator
     colon = members[0].label.rpartition('"')[2]
     parts = [text[0]]
     for index, (name, value, member) in enumerate(_pair(members, new)):
-        parts.append(members[index].separator if index < len(members) else usual_separator)
+        parts.append(members[index].separator if index < len(members) else default_separator)
         if member:
             parts += [member.label, _rewrite(member.text, member.value, value, ensure_ascii=ensure_ascii)]
             continue

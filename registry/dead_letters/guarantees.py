@@ -11,74 +11,74 @@ Policy = DeadLetterSource.UnknownPolicy
 
 
 @dataclass(frozen=True, slots=True)
-class Grade:
+class Guarantee:
     """A delivery guarantee, as a phrase and a sentence."""
 
     name: str
     sentence: str
 
 
-def taken_in(source: DeadLetterSource) -> Grade:
+def get_collection_guarantee(source: DeadLetterSource) -> Guarantee:
     """Return how often a message of this source is collected."""
     if source.mode != Mode.CONSUME or source.broker.kind == Broker.Kind.SQS:
-        return Grade("exact", "Each message is identified by its position and is stored once.")
+        return Guarantee("exact", "Each message is identified by its position and is stored once.")
     if source.place_kind == "quorum":
-        return Grade(
+        return Guarantee(
             "exact",
             "Messages are identified by their id. Those without one are identified by content, headers and the queue's"
             " delivery count. One may be stored twice only if two workers in a row stop while collecting it.",
         )
-    return Grade(
+    return Guarantee(
         "at least once",
         "Messages are identified by their id. One without an id may be stored twice if the worker stops while"
         " collecting it, since classic queues do not count deliveries.",
     )
 
 
-def unknown_policy(route: Route) -> DeadLetterSource.UnknownPolicy:
+def get_unknown_policy(route: Route) -> DeadLetterSource.UnknownPolicy:
     """Return what happens to messages with uncertain delivery: the owner's choice, or else the design's."""
-    return Policy(route.source.unknown_policy) if route.source.unknown_policy else designed_policy(route)
+    return Policy(route.source.unknown_policy) if route.source.unknown_policy else get_designed_policy(route)
 
 
-def designed_policy(route: Route) -> DeadLetterSource.UnknownPolicy:
+def get_designed_policy(route: Route) -> DeadLetterSource.UnknownPolicy:
     """Return the policy that follows from the design. Without a served design, nothing guarantees that duplicates are
     harmless.
     """
-    return Policy.RESEND if bears_repeating(route) else Policy.HOLD
+    return Policy.RESEND if tolerates_duplicates(route) else Policy.HOLD
 
 
-def bears_repeating(route: Route) -> bool:
+def tolerates_duplicates(route: Route) -> bool:
     """Whether a message may be delivered twice: its consumers are idempotent for as long as the topic retains it."""
-    told = route.record.deduplication
-    if not route.contracts or not route.is_idempotent or told.strategy in (None, "none"):
+    deduplication = route.record.deduplication
+    if not route.contracts or not route.is_idempotent or deduplication.strategy in (None, "none"):
         return False
-    if told.window is None:
-        return told.strategy == "natural_key"
-    kept = route.topic.retention if route.topic else None
-    return kept is not None and to_seconds(told.window) >= to_seconds(kept)
+    if deduplication.window is None:
+        return deduplication.strategy == "natural_key"
+    retention = route.topic.retention if route.topic else None
+    return retention is not None and to_seconds(deduplication.window) >= to_seconds(retention)
 
 
-def grade(route: Route) -> Grade:
+def get_redrive_guarantee(route: Route) -> Guarantee:
     """Return how often a redriven message takes effect."""
-    if unknown_policy(route) == Policy.HOLD:
-        return Grade(
+    if get_unknown_policy(route) == Policy.HOLD:
+        return Guarantee(
             "hold and ask",
             "If delivery is uncertain, the message waits for a decision. The registry never sends it twice by itself.",
         )
-    if not bears_repeating(route):
-        return Grade(
+    if not tolerates_duplicates(route):
+        return Guarantee(
             "at least once",
             "If delivery is uncertain, the message is sent again. The design does not"
             " state that processing it twice is safe.",
         )
     window = route.record.deduplication.window
     if window is None:
-        return Grade(
+        return Guarantee(
             "exact",
             "If delivery is uncertain, the message is sent again. Its consumer recognizes"
             " duplicates by their key without a time limit.",
         )
-    return Grade(
+    return Guarantee(
         "once within window",
         "If delivery is uncertain, the message is sent again with the same id, which its consumer remembers for "
         f"{window}.",

@@ -13,7 +13,7 @@ from registry.dead_letters import exact_json
 HIDDEN = "•••••"
 WORD_LENGTH = 6
 """Shorter values only count as whole words or numbers: Ann isn't hidden in Annotation."""
-FEW = 100
+MAX_DIRECT_SEARCH = 100
 """Up to this many values are searched one by one."""
 MAX_LABELS = 50_000
 """The maximum number of values that are read after field names in one text."""
@@ -26,7 +26,7 @@ class HiddenValues:
 
     def __init__(self, values: Iterable[str] = ()) -> None:
         self.values = frozenset(value.strip() for value in values) - {"", HIDDEN}
-        self._spellings = {_fold(spelling) for value in self.values for spelling in _spell(value)}
+        self._spellings = {_fold(spelling) for value in self.values for spelling in _list_spellings(value)}
         self._lengths: dict[str, set[int]] = {}
         for spelling in self._spellings:
             self._lengths.setdefault(spelling[:2], set()).add(len(spelling))
@@ -67,7 +67,7 @@ class HiddenValues:
                 start = folded.find(spelling, start + 1)
 
     def _list_candidates(self, folded: str) -> set[str]:
-        if len(self._spellings) <= FEW:
+        if len(self._spellings) <= MAX_DIRECT_SEARCH:
             return self._spellings
         candidates = self._spellings & set(folded)
         for start in range(len(folded)):
@@ -129,7 +129,7 @@ def _read_labelled_value(text: str, start: int) -> list[str]:
         return re.findall(r'[:\[,]\s*"([^"\n]+)', ":" + text[start : start + 2_000].partition("\n")[0])[:20]
 
 
-def _spell(value: str) -> set[str]:
+def _list_spellings(value: str) -> set[str]:
     if value.isascii() and value.isalnum():
         return {value}
     escaped = (json.dumps(value), json.dumps(value, ensure_ascii=False), repr(value))
@@ -152,6 +152,6 @@ def _stands_alone(text: str, start: int, end: int) -> bool:
     )
 
 
-def _is_same_word(neighbour: str, edge: str) -> bool:
-    pair = neighbour + edge
-    return bool(neighbour) and pair.isascii() and (pair.isalpha() or pair.isdigit())
+def _is_same_word(neighbor: str, edge: str) -> bool:
+    pair = neighbor + edge
+    return bool(neighbor) and pair.isascii() and (pair.isalpha() or pair.isdigit())

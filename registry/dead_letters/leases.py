@@ -9,7 +9,7 @@ from django.utils import timezone
 
 from registry.dead_letters import designs
 from registry.dead_letters.masking import Mask
-from registry.dead_letters.parsing import Terms
+from registry.dead_letters.parsing import TopicDesign
 from registry.errors import kind_and_place
 from registry.models import DeadLetterSource
 from registry.services.text import truncate
@@ -24,34 +24,34 @@ class LostLease(Exception):
 
 
 @dataclass(slots=True)
-class Reader:
+class SourceLease:
     """A worker's lease on a source, identified by its fence."""
 
     source: DeadLetterSource
     fence: int
-    terms: Terms
+    design: TopicDesign
 
-    def held(self) -> DeadLetterSource:
+    def lock_source(self) -> DeadLetterSource:
         """Return the locked source if the lease is still valid. Raises LostLease."""
-        now = DeadLetterSource.objects.select_for_update(no_key=True).get(pk=self.source.pk)
-        if now.fence != self.fence or not now.is_active:
+        current = DeadLetterSource.objects.select_for_update(no_key=True).get(pk=self.source.pk)
+        if current.fence != self.fence or not current.is_active:
             raise LostLease
         # If the owner hides more while a batch is being read, the batch must respect it.
-        self.source.searchable, self.source.masked = now.searchable, now.masked
-        self.source.origin_aliases, self.source.partitioner = now.origin_aliases, now.partitioner
-        self.terms.mask = Mask(now.masked)
-        return now
+        self.source.searchable, self.source.masked = current.searchable, current.masked
+        self.source.origin_aliases, self.source.partitioner = current.origin_aliases, current.partitioner
+        self.design.mask = Mask(current.masked)
+        return current
 
 
 @transaction.atomic
-def claim(key: int) -> Reader | None:
+def claim(key: int) -> SourceLease | None:
     """Take a lease on the source. Return None if another worker has it, or if the source isn't read."""
     now = timezone.now()
-    reads = (
+    readable_sources = (
         DeadLetterSource.objects.active().without_lease(now).exclude(mode=DeadLetterSource.Mode.COUNTS).filter(pk=key)
     )
     source = (
-        reads.select_related("broker__environment", "integration")
+        readable_sources.select_related("broker__environment", "integration")
         .select_for_update(no_key=True, skip_locked=True, of=("self",))
         .first()
     )
@@ -59,21 +59,23 @@ def claim(key: int) -> Reader | None:
         return None
     source.fence, source.lease_until = source.fence + 1, now + LEASE
     source.save(update_fields=("fence", "lease_until"))
-    terms = Terms.of(designs.served_design(source), source.topic, masked=source.masked)
-    return Reader(source, source.fence, terms)
+    design = TopicDesign.from_record(designs.get_served_design(source), source.topic, masked=source.masked)
+    return SourceLease(source, source.fence, design)
 
 
-def release(reader: Reader, trouble: str, *, through: datetime | None, rest: timedelta | None) -> None:
+def release(lease: SourceLease, trouble: str, *, through: datetime | None, pause: timedelta | None) -> None:
     """End the lease, optionally with a pause. `through` is the time the reading began, if it reached the end.
 
     Does nothing if the lease was lost.
     """
-    mine = DeadLetterSource.objects.filter(pk=reader.source.pk, fence=reader.fence)
-    now, read = timezone.now(), {"read_through_at": through} if through else {}
-    mine.update(lease_until=now + rest if rest else None, looked_at=now, trouble=truncate(trouble, 500), **read)
+    leased_row = DeadLetterSource.objects.filter(pk=lease.source.pk, fence=lease.fence)
+    now, extra_fields = timezone.now(), {"read_through_at": through} if through else {}
+    leased_row.update(
+        lease_until=now + pause if pause else None, looked_at=now, trouble=truncate(trouble, 500), **extra_fields
+    )
 
 
-def unexpected(problem: Exception, source: DeadLetterSource) -> str:
-    kind, where = kind_and_place(problem)
-    log.error("%s while reading %s, at %s", kind, source.place, where)
+def report_unexpected(error: Exception, source: DeadLetterSource) -> str:
+    kind, location = kind_and_place(error)
+    log.error("%s while reading %s, at %s", kind, source.place, location)
     return f"{kind} while reading it. See the worker's log."

@@ -39,45 +39,59 @@ def move(
     to: str,
     *,
     by: Person | None = None,
-    why: str = "",
+    reason: str = "",
     at: datetime | None = None,
     **changes: Any,
 ) -> bool:
     """Change the state of a message, unless it has changed since it was read. Return whether it was changed. A database
     trigger records the history.
     """
-    stands = DeadLetter.objects.filter(pk=letter.pk, state=letter.state, version=letter.version)
-    told = {"state": to, "version": letter.version + 1, "moved_at": at or timezone.now(), "moved_by": by, "why": why}
-    if not stands.update(**told, **changes):
+    unchanged_row = DeadLetter.objects.filter(pk=letter.pk, state=letter.state, version=letter.version)
+    fields = {
+        "state": to,
+        "version": letter.version + 1,
+        "moved_at": at or timezone.now(),
+        "moved_by": by,
+        "why": reason,
+    }
+    if not unchanged_row.update(**fields, **changes):
         return False
-    for name, value in {**told, **changes}.items():
+    for name, value in {**fields, **changes}.items():
         setattr(letter, name, value)
     return True
 
 
 def move_all(
-    keys: Iterable[int], was: str, to: str, *, by: Person | None = None, why: str = "", at: datetime | None = None
+    keys: Iterable[int],
+    from_state: str,
+    to: str,
+    *,
+    by: Person | None = None,
+    reason: str = "",
+    at: datetime | None = None,
 ) -> int:
     """Change the state of several messages. Return how many were still in the expected state."""
-    stands = DeadLetter.objects.filter(pk__in=list(keys), state=was)
-    return stands.update(state=to, version=F("version") + 1, moved_at=at or timezone.now(), moved_by=by, why=why)
+    unchanged_rows = DeadLetter.objects.filter(pk__in=list(keys), state=from_state)
+    return unchanged_rows.update(
+        state=to, version=F("version") + 1, moved_at=at or timezone.now(), moved_by=by, why=reason
+    )
 
 
-def balances() -> list[Balance]:
+def list_balances() -> list[Balance]:
     """Return the consistency check of each source."""
     with connection.cursor() as cursor:
         cursor.execute("SELECT * FROM registry_ledger ORDER BY source_id")
         return [Balance(*row) for row in cursor.fetchall()]
 
 
-def imbalance() -> int:
+def count_imbalance() -> int:
     """Return the number of inconsistencies in all sources; 0 means that nothing was lost or duplicated."""
-    return sum(each.imbalance for each in balances())
+    return sum(balance.imbalance for balance in list_balances())
 
 
 def check() -> int:
     """Run the consistency check, store its result, and log an error if it fails."""
-    now, found = timezone.now(), balances()
+    now, balances = timezone.now(), list_balances()
     states: dict[int, dict[str, int]] = {}
     counts = DeadLetter.objects.order_by().values_list("source", "state").annotate(Count("pk"))
     for source, state, count in counts:
@@ -85,15 +99,18 @@ def check() -> int:
     LedgerReading.objects.bulk_create(
         (
             LedgerReading(
-                source_id=each.source_id, at=now, imbalance=each.imbalance, states=states.get(each.source_id, {})
+                source_id=balance.source_id,
+                at=now,
+                imbalance=balance.imbalance,
+                states=states.get(balance.source_id, {}),
             )
-            for each in found
+            for balance in balances
         ),
         update_conflicts=True,
         unique_fields=["source"],
         update_fields=["at", "imbalance", "states"],
     )
-    for each in found:
-        if each.imbalance:
-            log.error("the books of source %s do not add up: %s", each.source_id, each)
-    return sum(each.imbalance for each in found)
+    for balance in balances:
+        if balance.imbalance:
+            log.error("the books of source %s do not add up: %s", balance.source_id, balance)
+    return sum(balance.imbalance for balance in balances)

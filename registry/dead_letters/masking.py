@@ -9,22 +9,22 @@ from datetime import datetime
 from typing import Any, Self
 
 from registry.dead_letters import exact_json, hidden_values
-from registry.dead_letters.brokers import Headers, Value, text_of
+from registry.dead_letters.brokers import Headers, Value, to_text
 from registry.dead_letters.brokers.base import AMQP_TYPES
 from registry.dead_letters.hidden_values import HIDDEN as HIDDEN
 from registry.dead_letters.hidden_values import HiddenValues
-from registry.dead_letters.payloads import Opened
+from registry.dead_letters.payloads import PlainPayload
 from registry.record.findings import InvalidRecord
 from registry.sealing import Seal
 
-DIGITS = 16
+DIGEST_LENGTH = 16
 """The length of the digest that replaces a hidden key: long enough to rule out collisions."""
 MAX_SHOWN_LENGTH = 200_000
 """The maximum length of a displayed body, in characters. A note says if it was cut."""
-_PLACES = re.compile(r"\[[0-9*]*\]|\.(?:[0-9]+|\*)(?=\.|$)")
+_LIST_INDEX = re.compile(r"\[[0-9*]*\]|\.(?:[0-9]+|\*)(?=\.|$)")
 MAX_READ_SIZE = 1_000_000
 BODY, HEADER = "body", "headers/"
-MAX_ODD = 10
+CHARS_PER_INVALID = 10
 """Bytes are displayed as text if at most one character in this many is invalid."""
 MIN_COPY_LENGTH = 4
 """A shorter value in another field, a key or an id is taken for a coincidence, and not for a copy of a masked value."""
@@ -34,22 +34,22 @@ ENCODED = "data_base64"
 
 
 @dataclass(frozen=True, slots=True)
-class ShownHeader:
+class MaskedHeader:
     name: str
     value: str
     is_hidden: bool = False
-    told: Value = field(default=None, compare=False)
+    raw_value: Value = field(default=None, compare=False)
     """The original value without its hidden parts, for code that reads headers by name."""
 
 
 @dataclass(frozen=True, slots=True)
-class Shown:
+class MaskedPayload:
     """The payload of a message without its hidden values."""
 
     body: str
     form: str
     """"json", "text" or "bytes"; "hidden" if all of it is hidden; "gone" if the payload was deleted."""
-    headers: tuple[ShownHeader, ...] = ()
+    headers: tuple[MaskedHeader, ...] = ()
     hidden: tuple[str, ...] = ()
     """Paths of the values that can be revealed, such as body, body/customer/email or headers/x-user."""
     is_cut: bool = False
@@ -68,26 +68,26 @@ class Mask:
 
     def __init__(self, names: Iterable[str]) -> None:
         self.names = tuple(names)
-        told = {_PLACES.sub("", each.strip().lower().removeprefix("$.").replace("/", ".")) for each in self.names} - {
-            ""
-        }
-        told |= {each.removeprefix("data.") for each in told}
-        self.paths = frozenset(tuple(each.strip(".").split(".")) for each in told)
-        self.headers = frozenset(told | {each.removeprefix("headers.") for each in told})
+        patterns = {
+            _LIST_INDEX.sub("", name.strip().lower().removeprefix("$.").replace("/", ".")) for name in self.names
+        } - {""}
+        patterns |= {pattern.removeprefix("data.") for pattern in patterns}
+        self.paths = frozenset(tuple(pattern.strip(".").split(".")) for pattern in patterns)
+        self.headers = frozenset(patterns | {pattern.removeprefix("headers.") for pattern in patterns})
         self.values = self.copies = HiddenValues()
         """The masked values of one message, and those that are long enough to recognize a copy: see `bind`."""
 
-    def bind(self, *payloads: Opened) -> Self:
+    def bind(self, *payloads: PlainPayload) -> Self:
         """Return a mask that also hides the masked values of these payloads wherever else they occur."""
         if not self:
             return self
         values = set(self.values.values)
         for payload in payloads:
             values.update(self._list_body_values(payload.body), self._list_header_values(payload.headers))
-        bound = copy(self)
-        bound.values = HiddenValues(values)
-        bound.copies = HiddenValues(value for value in values if len(value.strip()) >= MIN_COPY_LENGTH)
-        return bound
+        bound_mask = copy(self)
+        bound_mask.values = HiddenValues(values)
+        bound_mask.copies = HiddenValues(value for value in values if len(value.strip()) >= MIN_COPY_LENGTH)
+        return bound_mask
 
     def redact(self, text: str) -> str:
         """Return the text with dots in place of masked values."""
@@ -95,7 +95,7 @@ class Mask:
 
     def _list_body_values(self, body: bytes) -> Iterator[str]:
         try:
-            yield from self._list_values(parsed(body))
+            yield from self._list_values(parse_body(body))
         except InvalidRecord:
             yield from self._list_values(body)
 
@@ -121,7 +121,7 @@ class Mask:
 
     def hides(self, steps: Sequence[str | int]) -> bool:
         """Whether the value at this path is hidden. List indexes are ignored."""
-        names = tuple(str(each).lower() for each in steps if not isinstance(each, int))
+        names = tuple(str(step).lower() for step in steps if not isinstance(step, int))
         if not names or isinstance(steps[-1], int):
             return False
         return any(names[-len(path) :] == path for path in self.paths)
@@ -134,29 +134,31 @@ class Mask:
         steps = name.lower().removeprefix("$.").split(".")
         return self.hides_header(name) or any(self.hides(steps[:end]) for end in range(1, len(steps) + 1))
 
-    def over_headers(self, headers: Headers) -> Headers:
+    def apply_to_headers(self, headers: Headers) -> Headers:
         """Return the headers with masks in place of hidden values."""
-        return tuple((name, self._over_header(name, value)) for name, value in headers)
+        return tuple((name, self._apply_to_header(name, value)) for name, value in headers)
 
-    def _over_header(self, name: str, value: Value) -> Value:
+    def _apply_to_header(self, name: str, value: Value) -> Value:
         if self.hides_header(name):
             return HIDDEN
-        return self._over_header_part(value, ())
+        return self._apply_to_header_part(value, ())
 
-    def _over_header_part(self, value: Value, steps: tuple[str | int, ...]) -> Value:
+    def _apply_to_header_part(self, value: Value, steps: tuple[str | int, ...]) -> Value:
         """Unlike a field of the body, a text keeps all but the masked values, so that errors stay readable."""
         if self.hides(steps) or self.is_opaque(value, steps):
             return HIDDEN
         if isinstance(value, dict):
             members = value.items()
-            return {self.copies.redact(name): self._over_header_part(part, (*steps, name)) for name, part in members}
+            return {
+                self.copies.redact(name): self._apply_to_header_part(part, (*steps, name)) for name, part in members
+            }
         if isinstance(value, list):
-            return [self._over_header_part(part, (*steps, index)) for index, part in enumerate(value)]
+            return [self._apply_to_header_part(part, (*steps, index)) for index, part in enumerate(value)]
         if not isinstance(value, str | bytes):
             return HIDDEN if self._is_copy(value) else value
         if self.values.occur_encoded_in(value):
             return HIDDEN
-        return self.redact(text_of(value)) if self.values.occur_in(text_of(value)) else value
+        return self.redact(to_text(value)) if self.values.occur_in(to_text(value)) else value
 
     def _is_copy(self, value: Any) -> bool:
         """Whether a field that isn't masked contains a masked value, or an object has one among its names."""
@@ -167,14 +169,14 @@ class Mask:
             return any(self.copies.occur_in(name) for name in value if not name.replace("_", "").isalpha())
         return any(map(self.copies.occur_in, hidden_values.list_scalars(value)))
 
-    def over(self, value: Any, steps: tuple[str | int, ...] = ()) -> Any:
+    def apply(self, value: Any, steps: tuple[str | int, ...] = ()) -> Any:
         """Return the value with masks in place of hidden values."""
         if self.hides(steps) or self.is_opaque(value, steps) or self._is_copy(value):
             return HIDDEN
         if isinstance(value, dict):
-            return {name: self.over(each, (*steps, name)) for name, each in value.items()}
+            return {name: self.apply(member, (*steps, name)) for name, member in value.items()}
         if isinstance(value, list):
-            return [self.over(each, (*steps, place)) for place, each in enumerate(value)]
+            return [self.apply(element, (*steps, index)) for index, element in enumerate(value)]
         return value
 
     def found(self, value: Any, steps: tuple[str | int, ...] = ()) -> Iterator[tuple[str | int, ...]]:
@@ -182,11 +184,11 @@ class Mask:
         if self.hides(steps) or self.is_opaque(value, steps) or self._is_copy(value):
             yield steps
         elif isinstance(value, dict):
-            for name, each in value.items():
-                yield from self.found(each, (*steps, name))
+            for name, member in value.items():
+                yield from self.found(member, (*steps, name))
         elif isinstance(value, list):
-            for place, each in enumerate(value):
-                yield from self.found(each, (*steps, place))
+            for index, element in enumerate(value):
+                yield from self.found(element, (*steps, index))
 
     def is_opaque(self, value: Any, steps: tuple[str | int, ...] = ()) -> bool:
         """Whether a value may contain hidden fields in a form that isn't parsed, such as JSON in a string or bytes."""
@@ -194,7 +196,7 @@ class Mask:
             return False
         if steps and steps[-1] == ENCODED:
             return True
-        return is_document(text_of(value))
+        return is_document(to_text(value))
 
 
 def is_document(content: str) -> bool:
@@ -213,14 +215,14 @@ def is_document(content: str) -> bool:
     return True
 
 
-def shown(opened: Opened, masked: Iterable[str] | Mask) -> Shown:
+def mask_payload(payload: PlainPayload, masked: Iterable[str] | Mask) -> MaskedPayload:
     """Return body and headers without hidden values. For an edit, pass a mask that is bound to the original."""
-    mask = (masked if isinstance(masked, Mask) else Mask(masked)).bind(opened)
-    body, form, hidden = _body(opened.body, mask)
-    headers = tuple(_header(name, value, mask) for name, value in opened.headers)
-    hidden += tuple(HEADER + each.name for each in headers if each.is_hidden)
-    readable = nearly_text(opened.body) if form == "bytes" else ""
-    return Shown(
+    mask = (masked if isinstance(masked, Mask) else Mask(masked)).bind(payload)
+    body, form, hidden = _mask_body(payload.body, mask)
+    headers = tuple(_mask_header(name, value, mask) for name, value in payload.headers)
+    hidden += tuple(HEADER + header.name for header in headers if header.is_hidden)
+    readable = decode_if_mostly_text(payload.body) if form == "bytes" else ""
+    return MaskedPayload(
         body[:MAX_SHOWN_LENGTH],
         form,
         headers,
@@ -231,85 +233,85 @@ def shown(opened: Opened, masked: Iterable[str] | Mask) -> Shown:
     )
 
 
-def value_at(opened: Opened, path: str) -> str | None:
+def get_value_at(payload: PlainPayload, path: str) -> str | None:
     """Return the value at this path in clear text, or None if there is none."""
     if path.startswith(HEADER):
-        wanted = path.removeprefix(HEADER)
-        found = [text(value) for name, value in opened.headers if name == wanted]
-        return "\n".join(found) if found else None
+        header_name = path.removeprefix(HEADER)
+        texts = [format_header_value(value) for name, value in payload.headers if name == header_name]
+        return "\n".join(texts) if texts else None
     if path == BODY:
-        return nearly_text(opened.body) or _decoded(opened.body)[0]
-    here = parsed(opened.body)
+        return decode_if_mostly_text(payload.body) or _decode(payload.body)[0]
+    node = parse_body(payload.body)
     for step in path.removeprefix(f"{BODY}/").split("/"):
         name = step.replace("~1", "/").replace("~0", "~")
-        if isinstance(here, dict) and name in here:
-            here = here[name]
-        elif isinstance(here, list) and name.isascii() and name.isdigit() and len(name) < 9 and int(name) < len(here):
-            here = here[int(name)]
+        if isinstance(node, dict) and name in node:
+            node = node[name]
+        elif isinstance(node, list) and name.isascii() and name.isdigit() and len(name) < 9 and int(name) < len(node):
+            node = node[int(name)]
         else:
             return None
-    return here if isinstance(here, str) else exact_json.dump(here, indent=2)
+    return node if isinstance(node, str) else exact_json.dump(node, indent=2)
 
 
-def hidden_key(seal: Seal, key: str) -> str:
+def hash_key(cipher: Seal, key: str) -> str:
     """Return the digest that replaces a hidden key. Messages with the same key get the same digest, and so keep their
     order.
     """
-    return HIDDEN + seal.digest(key)[:DIGITS]
+    return HIDDEN + cipher.digest(key)[:DIGEST_LENGTH]
 
 
-def parsed(body: bytes) -> Any:
+def parse_body(body: bytes) -> Any:
     """Parse the body as JSON. Raises InvalidRecord if it is invalid or exceeds the limits."""
     return exact_json.parse(body, max_bytes=MAX_READ_SIZE)
 
 
-def text(value: Value) -> str:
+def format_header_value(value: Value) -> str:
     """Return a header's value as text, in the format that edits are submitted in."""
     if isinstance(value, str):
         return value
     if isinstance(value, bytes):
-        return _decoded(value)[0]
-    return json.dumps(_plain(value), ensure_ascii=False)
+        return _decode(value)[0]
+    return json.dumps(_to_json_value(value), ensure_ascii=False)
 
 
-def nearly_text(raw: bytes) -> str:
+def decode_if_mostly_text(raw: bytes) -> str:
     """Decode bytes as text if at most one character in MAX_ODD is invalid; else return ""."""
-    told = raw.decode(errors="replace")
-    return told if told.count("\ufffd") * MAX_ODD <= len(told) else ""
+    decoded_text = raw.decode(errors="replace")
+    return decoded_text if decoded_text.count("\ufffd") * CHARS_PER_INVALID <= len(decoded_text) else ""
 
 
 def is_text(raw: bytes) -> bool:
-    return _decoded(raw)[1] == "text"
+    return _decode(raw)[1] == "text"
 
 
-def path_of(steps: Sequence[str | int]) -> str:
-    return "/".join([BODY, *(str(each).replace("~", "~0").replace("/", "~1") for each in steps)])
+def format_path(steps: Sequence[str | int]) -> str:
+    return "/".join([BODY, *(str(step).replace("~", "~0").replace("/", "~1") for step in steps)])
 
 
-def _body(body: bytes, mask: Mask) -> tuple[str, str, tuple[str, ...]]:
+def _mask_body(body: bytes, mask: Mask) -> tuple[str, str, tuple[str, ...]]:
     """Return the displayed text, its form, and the paths of its hidden values."""
     if not body:
         return "", "text", ()
     try:
-        value = parsed(body)
+        value = parse_body(body)
     except InvalidRecord:
         # Content that can't be parsed may contain hidden values.
         if mask:
             return HIDDEN, "hidden", (BODY,)
-        return (*_decoded(body), ())
-    hidden = tuple(path_of(steps) for steps in mask.found(value))
+        return (*_decode(body), ())
+    hidden = tuple(format_path(steps) for steps in mask.found(value))
     if BODY in hidden or (mask and isinstance(value, str)):
         return HIDDEN, "hidden", (BODY,)
-    return exact_json.dump(mask.over(value), indent=2), "json", hidden
+    return exact_json.dump(mask.apply(value), indent=2), "json", hidden
 
 
-def _header(name: str, value: Value, mask: Mask) -> ShownHeader:
-    [(_, visible)] = mask.over_headers(((name, value),)) if mask else [(name, value)]
-    is_hidden = mask.hides_header(name) or text(visible) != text(value)
-    return ShownHeader(name, text(visible), is_hidden=is_hidden, told=visible)
+def _mask_header(name: str, value: Value, mask: Mask) -> MaskedHeader:
+    [(_, visible)] = mask.apply_to_headers(((name, value),)) if mask else [(name, value)]
+    is_hidden = mask.hides_header(name) or format_header_value(visible) != format_header_value(value)
+    return MaskedHeader(name, format_header_value(visible), is_hidden=is_hidden, raw_value=visible)
 
 
-def _decoded(raw: bytes) -> tuple[str, str]:
+def _decode(raw: bytes) -> tuple[str, str]:
     """Decode bytes as text, or else as hexadecimal digits. Also return which of the two."""
     try:
         return raw.decode(), "text"
@@ -317,15 +319,15 @@ def _decoded(raw: bytes) -> tuple[str, str]:
         return raw.hex(" "), "bytes"
 
 
-def _plain(value: Any) -> Any:
+def _to_json_value(value: Any) -> Any:
     match value:
         case bytes():
-            return _decoded(value)[0]
+            return _decode(value)[0]
         case datetime():
             return value.isoformat()
         case dict():
-            return {name: _plain(each) for name, each in value.items()}
+            return {name: _to_json_value(member) for name, member in value.items()}
         case list():
-            return [_plain(each) for each in value]
+            return [_to_json_value(element) for element in value]
         case _:
             return value

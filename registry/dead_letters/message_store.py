@@ -10,50 +10,52 @@ from django.db.models import F
 from django.utils import timezone
 
 from registry.dead_letters import leases, parsing, payloads, write_retries
-from registry.dead_letters.brokers import Found, Taken
+from registry.dead_letters.brokers import BrokerMessage, MessageBatch
 from registry.dead_letters.deduplication import (
-    copied_before,
-    given_back,
-    known_identities,
-    own_attempts,
-    unsettled_letters,
+    find_already_copied,
+    find_known_identities,
+    find_redelivered,
+    match_own_attempts,
+    select_unsettled,
 )
-from registry.dead_letters.leases import Reader
+from registry.dead_letters.leases import SourceLease
 from registry.dead_letters.redrives import returns
-from registry.dead_letters.trends import hour_of
+from registry.dead_letters.trends import truncate_to_hour
 from registry.models import DeadLetter, DeadLetterGroup, DeadLetterSource, RedriveAttempt
 from registry.models.sources import READINGS_KEPT_DAYS
 from registry.services.text import truncate
 
 State = DeadLetter.State
-PATIENCE_S = 30
+RETRY_WITHIN_S = 30
 """How many seconds to wait for the database while holding a batch; far less than a lease."""
-GROW = """
+ADD_TO_GROUPS = """
 UPDATE registry_deadlettergroup AS g SET letters = g.letters + seen.letters,
     first_at = least(g.first_at, seen.first_at), last_at = greatest(g.last_at, seen.last_at)
 FROM unnest(%s::bigint[], %s::bigint[], %s::timestamptz[], %s::timestamptz[]) AS seen(id, letters, first_at, last_at)
 WHERE g.id = seen.id
 """
-HOURS = """
+ADD_TO_HOURS = """
 INSERT INTO registry_grouphour AS h (group_id, hour, letters)
 SELECT * FROM unnest(%s::bigint[], %s::timestamptz[], %s::bigint[])
 ON CONFLICT (group_id, hour) DO UPDATE SET letters = h.letters + excluded.letters
 """
-NUMBERS = "SELECT nextval(pg_get_serial_sequence('registry_deadletter', 'id')) FROM generate_series(1, %s)"
+RESERVE_IDS = "SELECT nextval(pg_get_serial_sequence('registry_deadletter', 'id')) FROM generate_series(1, %s)"
 
 
-def keep_patiently(reader: Reader, taken: Taken) -> "Kept":
+def store_with_retries(lease: SourceLease, batch: MessageBatch) -> "StoredBatch":
     """Commit a batch, and retry if the database is briefly unavailable: returning the batch to its queue could lose
     messages.
 
     From RabbitMQ 4.3 on, a queue with a delivery limit drops messages that failed because of such a limit when they are
     returned for the first time.
     """
-    return write_retries.written(lambda: keep(reader, taken.messages, is_all=taken.is_all), within_s=PATIENCE_S)
+    return write_retries.write_with_retries(
+        lambda: store(lease, batch.messages, is_all=batch.is_all), within_s=RETRY_WITHIN_S
+    )
 
 
 @dataclass(frozen=True, slots=True)
-class Kept:
+class StoredBatch:
     """The result of storing a batch."""
 
     letters: int
@@ -63,114 +65,130 @@ class Kept:
 
 
 @transaction.atomic
-def keep(
-    reader: Reader, messages: Sequence[Found], *, cursor: str = "", skipped: bool = False, is_all: bool = False
-) -> Kept:
+def store(
+    lease: SourceLease,
+    messages: Sequence[BrokerMessage],
+    *,
+    cursor: str = "",
+    skipped: bool = False,
+    is_all: bool = False,
+) -> StoredBatch:
     """Store a batch together with the position reached, or with the fact that the source is empty. Raises LostLease if
     another worker has the lease.
     """
-    held, now = reader.held(), timezone.now()
-    source = reader.source
-    again = given_back(source, messages, is_all=is_all)
-    copied = copied_before(reader, messages, now)
-    fresh = [each for position, each in enumerate(messages) if position not in again and position not in copied]
-    letters = _letters(reader, fresh, now)
-    _in_groups(source, [letter for letter, _ in letters])
-    inserted = _insert([letter for letter, _ in letters])
-    new = [(letter, found) for letter, found in letters if letter.pk in inserted]
-    payloads.keep(source, new)
-    _grow([letter for letter, _ in new], now)
-    held.harvested += len(new)
-    held.lease_until = now + leases.LEASE
-    held.cursor = cursor or held.cursor
-    held.skipped_at = now if skipped else held.skipped_at
-    held.save(update_fields=("harvested", "lease_until", "cursor", "skipped_at"))
-    unsettled = [letter.pk for letter, _ in new if letter.unsettled_count is not None]
-    return Kept(len(new), [*unsettled, *again.values()])
+    locked_source, now = lease.lock_source(), timezone.now()
+    source = lease.source
+    redelivered = find_redelivered(source, messages, is_all=is_all)
+    copied_positions = find_already_copied(lease, messages, now)
+    fresh_messages = [
+        message
+        for position, message in enumerate(messages)
+        if position not in redelivered and position not in copied_positions
+    ]
+    letters = _build_letters(lease, fresh_messages, now)
+    _assign_groups(source, [letter for letter, _ in letters])
+    inserted_ids = _insert([letter for letter, _ in letters])
+    new_pairs = [(letter, message) for letter, message in letters if letter.pk in inserted_ids]
+    payloads.store(source, new_pairs)
+    _add_to_counts([letter for letter, _ in new_pairs], now)
+    locked_source.harvested += len(new_pairs)
+    locked_source.lease_until = now + leases.LEASE
+    locked_source.cursor = cursor or locked_source.cursor
+    locked_source.skipped_at = now if skipped else locked_source.skipped_at
+    locked_source.save(update_fields=("harvested", "lease_until", "cursor", "skipped_at"))
+    unsettled = [letter.pk for letter, _ in new_pairs if letter.unsettled_count is not None]
+    return StoredBatch(len(new_pairs), [*unsettled, *redelivered.values()])
 
 
 @transaction.atomic
-def expect(reader: Reader) -> None:
+def expect_redelivery(lease: SourceLease) -> None:
     """Expect unacknowledged messages with a delivery count one higher. Called when no other consumer reads the queue.
 
     Commit this before the messages are delivered, so that another message that is taken and lost is never counted as
     one of them.
     """
-    reader.held()
-    unsettled_letters(reader.source).update(unsettled_count=F("unsettled_count") + 1)
+    lease.lock_source()
+    select_unsettled(lease.source).update(unsettled_count=F("unsettled_count") + 1)
 
 
-def forget_unsettled(reader: Reader, keys: list[int]) -> None:
+def forget_unsettled(lease: SourceLease, keys: list[int]) -> None:
     """Record that the queue received the acknowledgement of these messages."""
     if keys:
-        unsettled_letters(reader.source).filter(pk__in=keys).update(unsettled_count=None)
+        select_unsettled(lease.source).filter(pk__in=keys).update(unsettled_count=None)
 
 
-def _letters(reader: Reader, messages: Sequence[Found], at: datetime) -> list[tuple[DeadLetter, Found]]:
+def _build_letters(
+    lease: SourceLease, messages: Sequence[BrokerMessage], at: datetime
+) -> list[tuple[DeadLetter, BrokerMessage]]:
     """Return unsaved, numbered rows for these messages. Messages that the registry sent are linked to their origin."""
-    source, terms = reader.source, reader.terms
-    terms.steps = parsing.MAX_STEPS
-    attempts = own_attempts(source, messages)
-    read = [
-        parsing.letter(source, each, terms, at=at, attempt=attempts.get(number)) for number, each in enumerate(messages)
+    source, design = lease.source, lease.design
+    design.steps = parsing.MAX_STEPS
+    attempts = match_own_attempts(source, messages)
+    letters = [
+        parsing.build_dead_letter(source, message, design, at=at, attempt=attempts.get(number))
+        for number, message in enumerate(messages)
     ]
-    for letter, number in zip(read, _numbers(len(read)), strict=True):
+    for letter, number in zip(letters, _reserve_ids(len(letters)), strict=True):
         letter.pk = number
     if attempts:
-        known = known_identities(source, read)
+        identities = find_known_identities(source, letters)
         for number in attempts:
-            letter = read[number]
-            if letter.identity not in known:
-                known.add(letter.identity)
-                _descend(source, letter, messages[number], attempts[number], at)
-    return list(zip(read, messages, strict=True))
+            letter = letters[number]
+            if letter.identity not in identities:
+                identities.add(letter.identity)
+                _link_to_parent(source, letter, messages[number], attempts[number], at)
+    return list(zip(letters, messages, strict=True))
 
 
-def _descend(source: DeadLetterSource, letter: DeadLetter, found: Found, attempt: RedriveAttempt, at: datetime) -> None:
-    if returns.attempt_number(found.headers) == attempt.pk:
-        lineage = returns.came_back(source, found, at, group_key=letter.group.key)
+def _link_to_parent(
+    source: DeadLetterSource, letter: DeadLetter, message: BrokerMessage, attempt: RedriveAttempt, at: datetime
+) -> None:
+    if returns.parse_attempt_number(message.headers) == attempt.pk:
+        lineage = returns.record_return(source, message, at, group_key=letter.group.key)
     else:
-        lineage = returns.came_back_as_before(attempt, at)
+        lineage = returns.record_unchanged_return(attempt, at)
     letter.parent, letter.root, letter.redrive_count = lineage.parent, lineage.root, lineage.redrive_count
-    letter.why = truncate(lineage.parked_why or lineage.told, 500)
-    if lineage.parked_why:
+    letter.why = truncate(lineage.parked_reason or lineage.ignored_reason, 500)
+    if lineage.parked_reason:
         letter.state = State.PARKED
 
 
-def _numbers(count: int) -> list[int]:
+def _reserve_ids(count: int) -> list[int]:
     """Reserve primary keys, because the encryption binds each payload to its key before the row is inserted."""
     with connection.cursor() as cursor:
-        cursor.execute(NUMBERS, [count])
+        cursor.execute(RESERVE_IDS, [count])
         return [number for (number,) in cursor.fetchall()]
 
 
-def _in_groups(source: DeadLetterSource, letters: Sequence[DeadLetter]) -> None:
+def _assign_groups(source: DeadLetterSource, letters: Sequence[DeadLetter]) -> None:
     """Assign each message to the group of its cause, and create new groups."""
-    groups = [each.group for each in letters]
-    wanted = {each.key: each for each in groups}
-    DeadLetterGroup.objects.bulk_create(wanted.values(), ignore_conflicts=True)
-    kept = dict(DeadLetterGroup.objects.filter(source=source, key__in=wanted).values_list("key", "pk"))
+    groups = [letter.group for letter in letters]
+    groups_by_key = {group.key: group for group in groups}
+    DeadLetterGroup.objects.bulk_create(groups_by_key.values(), ignore_conflicts=True)
+    group_ids = dict(DeadLetterGroup.objects.filter(source=source, key__in=groups_by_key).values_list("key", "pk"))
     for letter, group in zip(letters, groups, strict=True):
-        letter.group_id = kept[group.key]
+        letter.group_id = group_ids[group.key]
 
 
 def _insert(letters: Sequence[DeadLetter]) -> set[int]:
     """Insert the messages, and return the keys of the new ones. Each identity is stored once."""
     DeadLetter.objects.bulk_create(letters, ignore_conflicts=True)
-    numbers = [each.pk for each in letters]
+    numbers = [letter.pk for letter in letters]
     return set(DeadLetter.objects.filter(pk__in=numbers).values_list("pk", flat=True))
 
 
-def _grow(letters: Sequence[DeadLetter], now: datetime) -> None:
+def _add_to_counts(letters: Sequence[DeadLetter], now: datetime) -> None:
     """Add new messages to the counts of their groups and of the hours in which they failed."""
-    seen: dict[int, list[datetime]] = {}
-    for each in letters:
-        seen.setdefault(each.group_id, []).append(each.died_at)
-    rows = [(key, len(moments), min(moments), max(moments)) for key, moments in sorted(seen.items())]
-    kept_since = now - timedelta(days=READINGS_KEPT_DAYS)
-    hours = Counter((each.group_id, hour_of(each.died_at)) for each in letters if each.died_at >= kept_since)
+    times_by_group: dict[int, list[datetime]] = {}
+    for letter in letters:
+        times_by_group.setdefault(letter.group_id, []).append(letter.died_at)
+    rows = [(key, len(times), min(times), max(times)) for key, times in sorted(times_by_group.items())]
+    cutoff = now - timedelta(days=READINGS_KEPT_DAYS)
+    hours = Counter(
+        (letter.group_id, truncate_to_hour(letter.died_at)) for letter in letters if letter.died_at >= cutoff
+    )
     with connection.cursor() as cursor:
         if rows:
-            cursor.execute(GROW, [list(column) for column in zip(*rows, strict=True)])
+            cursor.execute(ADD_TO_GROUPS, [list(column) for column in zip(*rows, strict=True)])
         if hours:
-            cursor.execute(HOURS, [*map(list, zip(*hours, strict=True)), list(hours.values())])
+            cursor.execute(ADD_TO_HOURS, [*map(list, zip(*hours, strict=True)), list(hours.values())])

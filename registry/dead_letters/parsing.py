@@ -9,11 +9,11 @@ from functools import partial
 from typing import Any, Self
 
 from registry.dead_letters import brokers, exact_json, failure_headers, payloads
-from registry.dead_letters.brokers import Found, Headers, Mode, first
-from registry.dead_letters.failure_headers import Death
-from registry.dead_letters.failure_headers.base import Fields
-from registry.dead_letters.masking import HIDDEN, Mask, hidden_key
-from registry.dead_letters.payloads import Opened
+from registry.dead_letters.brokers import BrokerMessage, Headers, Mode, get_header
+from registry.dead_letters.failure_headers import Failure
+from registry.dead_letters.failure_headers.base import HeaderFields
+from registry.dead_letters.masking import HIDDEN, Mask, hash_key
+from registry.dead_letters.payloads import PlainPayload
 from registry.dead_letters.redrives import differences, messages
 from registry.definitions import schemas
 from registry.models import DeadLetter, DeadLetterGroup, DeadLetterSource, RedriveAttempt
@@ -31,13 +31,13 @@ MAX_ATTEMPTS = 2**31 - 1
 ID = ("ce_id", "ce-id", "cloudevents:id", "cloudevents_id")
 TYPE = ("ce_type", "ce-type", "cloudevents:type", "cloudevents_type")
 CONTENT_TYPE = ("content-type", "content_type", "contenttype")
-SAID = ("reason", "error_class", "message", "origin")
+FAILURE_COLUMNS = ("reason", "error_class", "message", "origin")
 """The details of a failure that are stored with the message."""
-NOTHING = Mask(())
+NO_MASK = Mask(())
 
 
 @dataclass(slots=True)
-class Terms:
+class TopicDesign:
     """What the design says about the messages of one topic."""
 
     key: str = ""
@@ -45,20 +45,20 @@ class Terms:
     is_ordered: bool = True
     schemas: dict[str, str] = field(default_factory=dict)
     """The JSON Schemas that can be used for validation, by CloudEvents type."""
-    mask: Mask = NOTHING
+    mask: Mask = NO_MASK
     """The hidden fields and headers. They are never stored in clear text, and no part of the body is quoted."""
     steps: int = MAX_STEPS
 
     @classmethod
-    def of(cls, record: DesignRecord | None, topic: str, *, masked: Iterable[str] = ()) -> Self:
+    def from_record(cls, record: DesignRecord | None, topic: str, *, masked: Iterable[str] = ()) -> Self:
         mask = Mask(masked)
         if record is None:
             return cls(mask=mask)
-        key = next((each.key for each in record.topics if each.name == topic), None)
-        guarantee = next((each.guarantee for each in record.ordering if each.topic == topic), None)
-        checked = {each.type: each.data_schema for each in record.events if each.type and each.data_schema}
-        sound = {name: text for name, text in checked.items() if _is_sound(text)}
-        return cls(key or "", guarantee != "none", sound, mask)
+        key = next((record_topic.key for record_topic in record.topics if record_topic.name == topic), None)
+        guarantee = next((ordering.guarantee for ordering in record.ordering if ordering.topic == topic), None)
+        all_schemas = {event.type: event.data_schema for event in record.events if event.type and event.data_schema}
+        valid_schemas = {name: text for name, text in all_schemas.items() if _is_valid_schema(text)}
+        return cls(key or "", guarantee != "none", valid_schemas, mask)
 
     @property
     def hides_key(self) -> bool:
@@ -69,7 +69,7 @@ class Terms:
 
 
 @dataclass(frozen=True, slots=True)
-class Body:
+class ParsedBody:
     """A body, parsed as JSON if possible."""
 
     value: Any = None
@@ -89,54 +89,59 @@ class Body:
     def at(self, path: str) -> str:
         """Return the value at a path such as customer.email as text, or "" if it isn't a scalar."""
         for start in (self.value, self.data):
-            here = start
+            node = start
             for step in path.removeprefix("$.").split("."):
-                here = here.get(step) if isinstance(here, dict) else None
-            if isinstance(here, str | int | float | bool):
-                return str(here).lower() if isinstance(here, bool) else str(here)
+                node = node.get(step) if isinstance(node, dict) else None
+            if isinstance(node, str | int | float | bool):
+                return str(node).lower() if isinstance(node, bool) else str(node)
         return ""
 
 
-def letter(
-    source: DeadLetterSource, found: Found, terms: Terms, *, at: datetime, attempt: RedriveAttempt | None
+def build_dead_letter(
+    source: DeadLetterSource,
+    message: BrokerMessage,
+    design: TopicDesign,
+    *,
+    at: datetime,
+    attempt: RedriveAttempt | None,
 ) -> DeadLetter:
     """Return the dead letter, unsaved and without a group. `attempt` is the redrive attempt that sent the message, if
     known.
     """
-    payload, body = Opened(found.body, found.headers, found.key), read(found.body)
-    mask = terms.mask.bind(payload)
-    death = failure_headers.read(shown(found, terms))
-    told = failure_headers.read(found.headers) if mask else death
-    problem = _schema_problem(body, _event_type(found.headers, body, told), terms)
-    id_kind, known_by = identity(source, found, attempt)
-    made = DeadLetter(
+    payload, body = PlainPayload(message.body, message.headers, message.key), parse_body(message.body)
+    mask = design.mask.bind(payload)
+    failure = failure_headers.parse(mask_headers(message, design))
+    unmasked_failure = failure_headers.parse(message.headers) if mask else failure
+    problem = _check_schema(body, _get_event_type(message.headers, body, unmasked_failure), design)
+    id_kind, identity = identify(source, message, attempt)
+    letter = DeadLetter(
         source=source,
         id_kind=id_kind,
-        identity=known_by,
-        ordering_key=hide_key(source, _ordering_key(source, found, body, terms), mask),
+        identity=identity,
+        ordering_key=hide_key(source, _build_ordering_key(source, message, body, design), mask),
         moved_at=at,
-        attempts=death.attempts if death.attempts is not None and 0 <= death.attempts <= MAX_ATTEMPTS else None,
+        attempts=failure.attempts if failure.attempts is not None and 0 <= failure.attempts <= MAX_ATTEMPTS else None,
         schema_problem=problem and truncate(mask.redact(problem), 500),
-        position=truncate(found.position, 200),
-        partition=truncate(found.partition, 100),
-        size=len(found.body),
-        died_at=died_at(found, death, at),
+        position=truncate(message.position, 200),
+        partition=truncate(message.partition, 100),
+        size=len(message.body),
+        died_at=get_failure_time(message, failure, at),
         harvested_at=at,
-        unsettled_count=found.delivered if id_kind == DeadLetter.IdKind.WEAK else None,
-        mark=found.mark if id_kind == DeadLetter.IdKind.WEAK else "",
-        **hide_id(source, _wire_id(source, found, body), mask),
+        unsettled_count=message.delivered if id_kind == DeadLetter.IdKind.WEAK else None,
+        mark=message.mark if id_kind == DeadLetter.IdKind.WEAK else "",
+        **hide_id(source, _choose_wire_id(source, message, body), mask),
         **describe_payload(source, payload, body, mask),
     )
-    made.group = _group(source, made, told, mask)
-    return made
+    letter.group = _build_group(source, letter, unmasked_failure, mask)
+    return letter
 
 
-def describe_payload(source: DeadLetterSource, payload: Opened, body: Body, mask: Mask) -> dict[str, Any]:
+def describe_payload(source: DeadLetterSource, payload: PlainPayload, body: ParsedBody, mask: Mask) -> dict[str, Any]:
     """Return the columns that follow from a payload and the source's settings. `mask` is bound to the payload."""
-    headers = mask.over_headers(payload.headers) if mask else payload.headers
-    failure = failure_headers.read(headers)
+    headers = mask.apply_to_headers(payload.headers) if mask else payload.headers
+    failure = failure_headers.parse(headers)
     origin = messages.find_origin(source, payload)
-    facts = {name: _fact(headers, body, name, mask) for name in source.searchable}
+    facts = {name: _read_fact(headers, body, name, mask) for name in source.searchable}
     return {
         "reason": truncate(failure.reason, 100),
         "error_class": truncate(failure.error_class, 300),
@@ -144,13 +149,13 @@ def describe_payload(source: DeadLetterSource, payload: Opened, body: Body, mask
         "origin": truncate(failure.origin, 300),
         "origin_conflict": origin.conflict and _hide_conflict(origin.conflict, failure, mask),
         "differences": [mask.copies.redact(text) for text in differences.describe_differences(source, payload, origin)],
-        "event_type": truncate(mask.copies.redact(_shown_type(headers, body, failure, mask)), 300),
-        "content_type": truncate(first(headers, *CONTENT_TYPE), 200),
+        "event_type": truncate(mask.copies.redact(_get_masked_event_type(headers, body, failure, mask)), 300),
+        "content_type": truncate(get_header(headers, *CONTENT_TYPE), 200),
         "facts": {name: text for name, text in facts.items() if text},
     }
 
 
-def _hide_conflict(conflict: str, failure: Death, mask: Mask) -> str:
+def _hide_conflict(conflict: str, failure: Failure, mask: Mask) -> str:
     return HIDDEN if failure.origin == HIDDEN else truncate(mask.redact(conflict), 300)
 
 
@@ -159,185 +164,199 @@ def hide_id(source: DeadLetterSource, wire_id: str, mask: Mask) -> dict[str, Any
     if not mask.copies.occur_in(wire_id):
         return {"wire_id": wire_id, "sealed_wire_id": None}
     seal = Seal(source.sealed_key)
-    return {"wire_id": hidden_key(seal, wire_id), "sealed_wire_id": payloads.seal_wire_id(seal, wire_id)}
+    return {"wire_id": hash_key(seal, wire_id), "sealed_wire_id": payloads.encrypt_wire_id(seal, wire_id)}
 
 
 def hide_key(source: DeadLetterSource, key: str, mask: Mask) -> str:
     """Return the ordering key, or its digest if it contains a masked value."""
     if key.startswith(HIDDEN) or not mask.copies.occur_in(key):
         return key
-    return hidden_key(Seal(source.sealed_key), key)
+    return hash_key(Seal(source.sealed_key), key)
 
 
-def told_by(mask: Mask) -> set[str]:
+def list_affected_columns(mask: Mask) -> set[str]:
     """Return the columns of a message that may contain values this mask hides, whatever its headers were."""
     text = "probe.Error: probe"
     table: Any = [{"reason": text, "queue": text}]
     probes: Headers = (*((name, text) for name in mask.headers), ("x-death", table), ("x-opt-deaths", table))
     columns = set()
     for family in failure_headers.FAMILIES:
-        for each in probes:
-            clear, seen = (family.read(Fields(headers)) for headers in ((each,), mask.over_headers((each,))))
-            columns |= {name for name in (*SAID, "event_type") if getattr(clear, name) != getattr(seen, name)}
+        for probe in probes:
+            unmasked, masked = (
+                family.read(HeaderFields(headers)) for headers in ((probe,), mask.apply_to_headers((probe,)))
+            )
+            columns |= {
+                name for name in (*FAILURE_COLUMNS, "event_type") if getattr(unmasked, name) != getattr(masked, name)
+            }
     hidden_types = mask.hides(("type",)) or any(map(mask.hides_header, TYPE))
     columns |= {"event_type"} if hidden_types else set()
     return columns | ({"content_type"} if any(map(mask.hides_header, CONTENT_TYPE)) else set())
 
 
-def _group(source: DeadLetterSource, of: DeadLetter, death: Death, mask: Mask) -> DeadLetterGroup:
+def _build_group(source: DeadLetterSource, letter: DeadLetter, failure: Failure, mask: Mask) -> DeadLetterGroup:
     """Return the unsaved group of a message. Its key is computed from all details of the failure, but it only displays
     those that aren't hidden. Errors that only differ in masked values have the same cause.
     """
-    message = truncate(death.message, 2_000)
-    if HIDDEN in of.message and of.message != HIDDEN:
-        message = mask.redact(failure_headers.normalised(message))
-    said = (truncate(death.error_class, 300), truncate(death.reason, 100), message)
+    message = truncate(failure.message, 2_000)
+    if HIDDEN in letter.message and letter.message != HIDDEN:
+        message = mask.redact(failure_headers.normalize(message))
+    cause = (truncate(failure.error_class, 300), truncate(failure.reason, 100), message)
     return DeadLetterGroup(
         source=source,
-        key=failure_headers.group_key(*said),
-        error_class=of.error_class,
-        reason=of.reason,
-        message=truncate(failure_headers.normalised(of.message), 300),
-        first_at=of.died_at,
-        last_at=of.died_at,
+        key=failure_headers.compute_group_key(*cause),
+        error_class=letter.error_class,
+        reason=letter.reason,
+        message=truncate(failure_headers.normalize(letter.message), 300),
+        first_at=letter.died_at,
+        last_at=letter.died_at,
     )
 
 
-def message_id(source: DeadLetterSource, found: Found, body: Body | None = None) -> str:
+def get_message_id(source: DeadLetterSource, message: BrokerMessage, body: ParsedBody | None = None) -> str:
     """Return the id the producer assigned.
 
     SQS assigns its own ids, which consumers don't know, so a redriven message carries the id in a header.
     """
-    told = first(found.headers, *ID) or _told_in(body or read(found.body), "id")
-    return told or first(found.headers, brokers.MESSAGE_ID) if source.broker.kind == "sqs" else found.message_id or told
+    event_id = get_header(message.headers, *ID) or _get_envelope_field(body or parse_body(message.body), "id")
+    return (
+        event_id or get_header(message.headers, brokers.MESSAGE_ID)
+        if source.broker.kind == "sqs"
+        else message.message_id or event_id
+    )
 
 
-def schema_problem(found: Found, terms: Terms) -> str | None:
+def find_schema_problem(message: BrokerMessage, design: TopicDesign) -> str | None:
     """Return what the design's schema rejects in the body, "" if it is valid, or None if it can't be validated."""
-    body = read(found.body)
-    return _schema_problem(body, _event_type(found.headers, body, failure_headers.read(found.headers)), terms)
+    body = parse_body(message.body)
+    return _check_schema(body, _get_event_type(message.headers, body, failure_headers.parse(message.headers)), design)
 
 
-def read(body: bytes) -> Body:
+def parse_body(body: bytes) -> ParsedBody:
     """Parse the body as JSON, within the size limit."""
     if not body or len(body) > MAX_READ_SIZE:
-        return Body()
+        return ParsedBody()
     try:
-        return Body(exact_json.parse(body, max_bytes=MAX_READ_SIZE), is_read=True)
-    except InvalidRecord as refused:
-        return Body(problem=refused.problems[0].message, is_read=True)
+        return ParsedBody(exact_json.parse(body, max_bytes=MAX_READ_SIZE), is_read=True)
+    except InvalidRecord as error:
+        return ParsedBody(problem=error.problems[0].message, is_read=True)
 
 
-def identity(source: DeadLetterSource, found: Found, attempt: RedriveAttempt | None) -> tuple[str, str]:
+def identify(source: DeadLetterSource, message: BrokerMessage, attempt: RedriveAttempt | None) -> tuple[str, str]:
     """Return the kind and the value by which the message is recognized when it is read again."""
-    kind, told = found.identity(Mode(source.mode))
+    kind, identity = message.identify(Mode(source.mode))
     if kind == brokers.IdKind.OFFSET:
-        return str(kind), _whole(_place(told, source.generation))
+        return str(kind), _shorten_identity(_add_generation(identity, source.generation))
     if attempt is not None and kind == brokers.IdKind.MESSAGE_ID and source.broker.kind != "sqs":
         # The message has the same id as the one that was redriven, and must not be taken for it.
-        mark = f"/{found.mark}" if found.mark else ""
+        mark = f"/{message.mark}" if message.mark else ""
         return DeadLetter.IdKind.ATTEMPT, f"attempt:{attempt.pk}{mark}"
-    return str(kind), _whole(told)
+    return str(kind), _shorten_identity(identity)
 
 
-def shown(found: Found, terms: Terms) -> Headers:
+def mask_headers(message: BrokerMessage, design: TopicDesign) -> Headers:
     """Return the headers without those that are masked by name."""
-    return terms.mask.over_headers(found.headers) if terms.mask else found.headers
+    return design.mask.apply_to_headers(message.headers) if design.mask else message.headers
 
 
-def died_at(found: Found, death: failure_headers.Death, at: datetime) -> datetime:
+def get_failure_time(message: BrokerMessage, failure: failure_headers.Failure, at: datetime) -> datetime:
     """Return the time of the failure according to the headers, or else the broker, but no later than the time of
     collection.
     """
-    return min(at, _moment(death.died_at) or _moment(found.placed_at) or at)
+    return min(at, _to_utc(failure.died_at) or _to_utc(message.placed_at) or at)
 
 
-def earlier(source: DeadLetterSource, found: Found) -> list[str]:
+def list_earlier_identities(source: DeadLetterSource, message: BrokerMessage) -> list[str]:
     """Return the identities that a message at this position had in each earlier log of the source."""
-    _, told = found.identity(Mode.CURSOR)
-    return [_whole(_place(told, each)) for each in range(source.generation)]
+    _, identity = message.identify(Mode.CURSOR)
+    return [_shorten_identity(_add_generation(identity, generation)) for generation in range(source.generation)]
 
 
-def _place(told: str, generation: int) -> str:
+def _add_generation(identity: str, generation: int) -> str:
     """Return an identity for a position in a log that replaced others of the same name."""
-    return f"{generation}:{told}" if generation else told
+    return f"{generation}:{identity}" if generation else identity
 
 
-def _whole(identity: str) -> str:
+def _shorten_identity(identity: str) -> str:
     """Shorten an identity to the column's length without causing collisions."""
-    kept = truncate(identity, MAX_ID_LENGTH)
-    if kept == identity:
-        return kept
-    return f"{kept[:400]}#{hashlib.sha256(identity.encode(errors='surrogatepass')).hexdigest()}"
+    short_identity = truncate(identity, MAX_ID_LENGTH)
+    if short_identity == identity:
+        return short_identity
+    return f"{short_identity[:400]}#{hashlib.sha256(identity.encode(errors='surrogatepass')).hexdigest()}"
 
 
-def _wire_id(source: DeadLetterSource, found: Found, body: Body) -> str:
-    given = message_id(source, found, body) or found.message_id
-    return truncate(given, MAX_ID_LENGTH) or f"reg:{uuid.uuid4()}"
+def _choose_wire_id(source: DeadLetterSource, message: BrokerMessage, body: ParsedBody) -> str:
+    producer_id = get_message_id(source, message, body) or message.message_id
+    return truncate(producer_id, MAX_ID_LENGTH) or f"reg:{uuid.uuid4()}"
 
 
-def _event_type(headers: Headers, body: Body, death: Death) -> str:
+def _get_event_type(headers: Headers, body: ParsedBody, failure: Failure) -> str:
     """Return the type according to CloudEvents, or else the library that wrote the headers."""
-    return truncate(first(headers, *TYPE) or _told_in(body, "type") or death.event_type, 300)
+    return truncate(get_header(headers, *TYPE) or _get_envelope_field(body, "type") or failure.event_type, 300)
 
 
-def _shown_type(seen: Headers, body: Body, death: Death, mask: Mask) -> str:
-    kind = _event_type(seen, body, death)
+def _get_masked_event_type(headers: Headers, body: ParsedBody, failure: Failure, mask: Mask) -> str:
+    kind = _get_event_type(headers, body, failure)
     return HIDDEN if kind and mask.hides(("type",)) else kind
 
 
-def _told_in(body: Body, name: str) -> str:
-    told = (body.event or {}).get(name)
-    return told if isinstance(told, str) else ""
+def _get_envelope_field(body: ParsedBody, name: str) -> str:
+    attribute = (body.event or {}).get(name)
+    return attribute if isinstance(attribute, str) else ""
 
 
-def _ordering_key(source: DeadLetterSource, found: Found, body: Body, terms: Terms) -> str:
-    key = truncate(_key(found, body, terms), MAX_KEY_LENGTH)
-    is_hidden = terms.hides_key or terms.mask.is_opaque(key)
-    return hidden_key(Seal(source.sealed_key), key) if key and is_hidden else key
+def _build_ordering_key(source: DeadLetterSource, message: BrokerMessage, body: ParsedBody, design: TopicDesign) -> str:
+    key = truncate(_read_key(message, body, design), MAX_KEY_LENGTH)
+    is_hidden = design.hides_key or design.mask.is_opaque(key)
+    return hash_key(Seal(source.sealed_key), key) if key and is_hidden else key
 
 
-def _key(found: Found, body: Body, terms: Terms) -> str:
-    if not terms.is_ordered:
+def _read_key(message: BrokerMessage, body: ParsedBody, design: TopicDesign) -> str:
+    if not design.is_ordered:
         return ""
-    if found.key and found.is_ordered:
+    if message.key and message.is_ordered:
         try:
-            return found.key.decode()
+            return message.key.decode()
         except UnicodeDecodeError:
-            return f"0x{found.key.hex()}"
-    return (first(found.headers, terms.key) or body.at(terms.key)) if terms.key else ""
+            return f"0x{message.key.hex()}"
+    return (get_header(message.headers, design.key) or body.at(design.key)) if design.key else ""
 
 
-def _fact(seen: Headers, body: Body, name: str, mask: Mask) -> str:
-    text = first(seen, name) or body.at(name)
+def _read_fact(headers: Headers, body: ParsedBody, name: str, mask: Mask) -> str:
+    text = get_header(headers, name) or body.at(name)
     if text and (mask.covers(name) or mask.is_opaque(text)):
         return HIDDEN
     return truncate(mask.copies.redact(text), MAX_FACT_LENGTH)
 
 
-def _schema_problem(body: Body, kind: str, terms: Terms) -> str | None:
+def _check_schema(body: ParsedBody, kind: str, design: TopicDesign) -> str | None:
     """Return what the design's schema rejects, or None if there is no schema or the validation would take too long."""
-    schema = terms.schemas.get(kind)
+    schema = design.schemas.get(kind)
     if schema is None or not body.is_read:
         return None
     if body.problem:
-        return truncate(f"The body is not JSON: {body.problem}", 500) if not terms.mask else "The body is not JSON."
-    told = partial(schemas.describe_without_value, hides=terms.mask.hides) if terms.mask else None
-    compared, steps = schemas.validate_value(schema, body.data, min(schemas.MAX_STEPS, terms.steps), format_error=told)
-    terms.steps -= steps
-    return None if compared.is_unchecked else truncate(str(compared), 500)
+        return truncate(f"The body is not JSON: {body.problem}", 500) if not design.mask else "The body is not JSON."
+    describe = partial(schemas.describe_without_value, hides=design.mask.hides) if design.mask else None
+    comparison, steps = schemas.validate_value(
+        schema, body.data, min(schemas.MAX_STEPS, design.steps), format_error=describe
+    )
+    design.steps -= steps
+    return None if comparison.is_unchecked else truncate(str(comparison), 500)
 
 
-def _is_sound(schema: str) -> bool:
-    found = schemas.read(schema)
-    return not found.problem and not schemas.find_problem(schema) and not schemas.list_remote_references(found.value)
+def _is_valid_schema(schema: str) -> bool:
+    parsed_schema = schemas.read(schema)
+    return (
+        not parsed_schema.problem
+        and not schemas.find_problem(schema)
+        and not schemas.list_remote_references(parsed_schema.value)
+    )
 
 
-def _moment(told: datetime | None) -> datetime | None:
+def _to_utc(at: datetime | None) -> datetime | None:
     """Return the time in UTC, or None if it is out of range."""
-    if told is None:
+    if at is None:
         return None
     try:
-        return (told if told.tzinfo else told.replace(tzinfo=UTC)).astimezone(UTC)
+        return (at if at.tzinfo else at.replace(tzinfo=UTC)).astimezone(UTC)
     except (OverflowError, ValueError):
         return None

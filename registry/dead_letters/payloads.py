@@ -9,12 +9,12 @@ from dataclasses import dataclass
 from datetime import UTC, datetime
 from typing import Any
 
-from registry.dead_letters.brokers import Found, Headers, Value
+from registry.dead_letters.brokers import BrokerMessage, Headers, Value
 from registry.errors import Conflict
 from registry.models import DeadLetter, DeadLetterSource, Payload, PayloadEdit, RedriveItem
 from registry.sealing import Seal, Unsealed
 
-BYTES, MOMENT, TABLE = "b64", "at", "table"
+BYTES, TIME, TABLE = "b64", "at", "table"
 MAX_DEPTH = 32
 """The maximum depth of nested tables. Deeper ones are dropped."""
 MAX_STATEMENT_SIZE = 16_000_000
@@ -24,7 +24,7 @@ digits.
 
 
 @dataclass(frozen=True, slots=True)
-class Opened:
+class PlainPayload:
     """A decrypted payload."""
 
     body: bytes
@@ -32,28 +32,28 @@ class Opened:
     key: bytes | None = None
 
 
-def keep(source: DeadLetterSource, letters: Iterable[tuple[DeadLetter, Found]]) -> None:
+def store(source: DeadLetterSource, letters: Iterable[tuple[DeadLetter, BrokerMessage]]) -> None:
     """Encrypt and store the payloads of these messages, in one statement unless they are large."""
-    seal = Seal(source.sealed_key)
+    cipher = Seal(source.sealed_key)
     rows: list[Payload] = []
     size = 0
-    for letter, found in letters:
-        key = None if found.key is None else seal.close(found.key, f"key of {letter.pk}")
-        held = _closed(seal, letter.pk, found.body, found.headers)
-        rows.append(Payload(letter=letter, source=source, kept_since=letter.harvested_at, key=key, **held))
-        size += len(held["body"]) + len(held["headers"])
+    for letter, message in letters:
+        key = None if message.key is None else cipher.close(message.key, f"key of {letter.pk}")
+        fields = _encrypt(cipher, letter.pk, message.body, message.headers)
+        rows.append(Payload(letter=letter, source=source, kept_since=letter.harvested_at, key=key, **fields))
+        size += len(fields["body"]) + len(fields["headers"])
         if size >= MAX_STATEMENT_SIZE:
             Payload.objects.bulk_create(rows)
             rows, size = [], 0
     Payload.objects.bulk_create(rows)
 
 
-def sha256(body: bytes) -> str:
+def hash_body(body: bytes) -> str:
     """Return the hash that identifies a decrypted body."""
     return hashlib.sha256(body).hexdigest()
 
 
-def forget(letters: Iterable[int]) -> None:
+def delete(letters: Iterable[int]) -> None:
     """Delete the payloads of these messages, with their edits and search values. The rows of the messages stay."""
     keys = list(letters)
     Payload.objects.filter(letter__in=keys).delete()
@@ -62,78 +62,78 @@ def forget(letters: Iterable[int]) -> None:
     PayloadEdit.objects.filter(letter__in=keys).delete()
 
 
-def closed(letter: DeadLetter, body: bytes, headers: Headers) -> dict[str, Any]:
+def encrypt_edit(letter: DeadLetter, body: bytes, headers: Headers) -> dict[str, Any]:
     """Return the fields of an edit of this message: the encrypted body and headers, and the body's hash."""
-    return _closed(Seal(letter.source.sealed_key), letter.pk, body, headers)
+    return _encrypt(Seal(letter.source.sealed_key), letter.pk, body, headers)
 
 
-def opened(letter: DeadLetter, *, seal: Seal | None = None) -> Opened:
+def decrypt(letter: DeadLetter, *, cipher: Seal | None = None) -> PlainPayload:
     """Decrypt the payload. Raises Conflict if it was deleted, or encrypted with another SECRET_KEY.
 
-    Pass the source's `seal` when decrypting many messages that were loaded with their payloads.
+    Pass the source's `cipher` when decrypting many messages that were loaded with their payloads.
     """
-    payload = getattr(letter, "payload", None) if seal else Payload.objects.filter(letter=letter).first()
+    payload = getattr(letter, "payload", None) if cipher else Payload.objects.filter(letter=letter).first()
     if payload is None:
         raise Conflict("The message body was deleted.", "Its retention period ended, or it was discarded.")
-    with _openable(letter, seal) as held:
-        key = None if payload.key is None else held.open(payload.key, f"key of {letter.pk}")
-        return _opened(held, letter.pk, payload, key)
+    with _use_cipher(letter, cipher) as source_cipher:
+        key = None if payload.key is None else source_cipher.open(payload.key, f"key of {letter.pk}")
+        return _decrypt(source_cipher, letter.pk, payload, key)
 
 
-def opened_edit(edit: PayloadEdit, *, original: Opened | None = None) -> Opened:
-    """Decrypt an edit. The key is always that of the original message. Raises Conflict like `opened`."""
+def decrypt_edit(edit: PayloadEdit, *, original: PlainPayload | None = None) -> PlainPayload:
+    """Decrypt an edit. The key is always that of the original message. Raises Conflict like `decrypt`."""
     letter = edit.letter
-    with _openable(letter) as seal:
-        return _opened(seal, letter.pk, edit, (original or opened(letter)).key)
+    with _use_cipher(letter) as cipher:
+        return _decrypt(cipher, letter.pk, edit, (original or decrypt(letter)).key)
 
 
-def why_sealed(source: DeadLetterSource) -> str:
+def find_decryption_problem(source: DeadLetterSource) -> str:
     """Return why the payloads of the source can't be decrypted, or "" if they can."""
     try:
         Seal(source.sealed_key)
-    except Unsealed as why:
-        return f"Its message bodies can't be decrypted. {why}"
+    except Unsealed as error:
+        return f"Its message bodies can't be decrypted. {error}"
     return ""
 
 
-def seal_wire_id(seal: Seal, wire_id: str) -> bytes:
-    return seal.close(wire_id.encode(), "message id")
+def encrypt_wire_id(cipher: Seal, wire_id: str) -> bytes:
+    return cipher.close(wire_id.encode(), "message id")
 
 
-def open_wire_id(letter: DeadLetter, *, seal: Seal | None = None) -> str:
-    """Return the id that the message is sent with, also if it is hidden. Raises Conflict like `opened`."""
+def decrypt_wire_id(letter: DeadLetter, *, cipher: Seal | None = None) -> str:
+    """Return the id that the message is sent with, also if it is hidden. Raises Conflict like `decrypt`."""
     if letter.sealed_wire_id is None:
         return letter.wire_id
-    with _openable(letter, seal) as source_seal:
-        return source_seal.open(letter.sealed_wire_id, "message id").decode()
+    with _use_cipher(letter, cipher) as source_cipher:
+        return source_cipher.open(letter.sealed_wire_id, "message id").decode()
 
 
 @contextmanager
-def _openable(letter: DeadLetter, seal: Seal | None = None) -> Iterator[Seal]:
+def _use_cipher(letter: DeadLetter, cipher: Seal | None = None) -> Iterator[Seal]:
     try:
-        yield seal or Seal(letter.source.sealed_key)
-    except Unsealed as why:
+        yield cipher or Seal(letter.source.sealed_key)
+    except Unsealed as error:
         raise Conflict(
-            "The message body can't be decrypted.", f"{why} Set the SECRET_KEY that was used when it was collected."
+            "The message body can't be decrypted.", f"{error} Set the SECRET_KEY that was used when it was collected."
         ) from None
 
 
-def _closed(seal: Seal, number: int, body: bytes, headers: Headers) -> dict[str, Any]:
-    named = json.dumps([[name, _plain(value)] for name, value in headers])
+def _encrypt(cipher: Seal, letter_id: int, body: bytes, headers: Headers) -> dict[str, Any]:
+    headers_json = json.dumps([[name, _to_json(value)] for name, value in headers])
     return {
-        "body": seal.close(body, f"body of {number}"),
-        "headers": seal.close(named.encode(), f"headers of {number}"),
-        "sha256": sha256(body),
+        "body": cipher.close(body, f"body of {letter_id}"),
+        "headers": cipher.close(headers_json.encode(), f"headers of {letter_id}"),
+        "sha256": hash_body(body),
     }
 
 
-def _opened(seal: Seal, number: int, sealed: Payload | PayloadEdit, key: bytes | None) -> Opened:
-    named = json.loads(seal.open(sealed.headers, f"headers of {number}"))
-    headers = tuple((name, _value(value)) for name, value in named)
-    return Opened(seal.open(sealed.body, f"body of {number}"), headers, key)
+def _decrypt(cipher: Seal, letter_id: int, row: Payload | PayloadEdit, key: bytes | None) -> PlainPayload:
+    raw_headers = json.loads(cipher.open(row.headers, f"headers of {letter_id}"))
+    headers = tuple((name, _from_json(value)) for name, value in raw_headers)
+    return PlainPayload(cipher.open(row.body, f"body of {letter_id}"), headers, key)
 
 
-def _plain(value: Value, depth: int = 0) -> Any:
+def _to_json(value: Value, depth: int = 0) -> Any:
     """Convert a header's value to JSON."""
     if depth > MAX_DEPTH:
         return None
@@ -141,28 +141,28 @@ def _plain(value: Value, depth: int = 0) -> Any:
         case bytes():
             return {BYTES: base64.b64encode(value).decode()}
         case datetime():
-            return {MOMENT: (value if value.tzinfo else value.replace(tzinfo=UTC)).isoformat()}
+            return {TIME: (value if value.tzinfo else value.replace(tzinfo=UTC)).isoformat()}
         case dict():
-            table = {name: _plain(each, depth + 1) for name, each in value.items()}
-            return {TABLE: table} if len(table) == 1 and table.keys() <= {BYTES, MOMENT, TABLE} else table
+            table = {name: _to_json(member, depth + 1) for name, member in value.items()}
+            return {TABLE: table} if len(table) == 1 and table.keys() <= {BYTES, TIME, TABLE} else table
         case list():
-            return [_plain(each, depth + 1) for each in value]
+            return [_to_json(element, depth + 1) for element in value]
         case _:
             return value
 
 
-def _value(plain: Any) -> Value:
-    match plain:
+def _from_json(json_value: Any) -> Value:
+    match json_value:
         case {"b64": str(text), **rest} if not rest:
             return base64.b64decode(text)
         case {"at": str(text), **rest} if not rest:
             return datetime.fromisoformat(text)
         case {"table": dict(table), **rest} if not rest:
-            return {name: _value(each) for name, each in table.items()}
+            return {name: _from_json(member) for name, member in table.items()}
         case dict():
-            return {name: _value(each) for name, each in plain.items()}
+            return {name: _from_json(member) for name, member in json_value.items()}
         case list():
-            return [_value(each) for each in plain]
+            return [_from_json(element) for element in json_value]
         case _:
-            value: Value = plain
+            value: Value = json_value
             return value

@@ -16,16 +16,16 @@ RISKS = {
     Mode.CURSOR: "Messages are copied and stay in the broker. You are told if the broker"
     " dropped any before they were copied.",
 }
-COUNTED = {
+COUNTING_NOTES = {
     Broker.Kind.REDIS_STREAMS: "Redis also returns the first and last entry of the stream. They are not read.",
     Broker.Kind.KAFKA: "Kafka does not report the age of the oldest message unless messages are read.",
 }
 """Notes on counting messages, for the brokers that need one."""
-UNCOUNTED = (
+STREAM_COUNTING_NOTE = (
     "RabbitMQ reports the length of a stream some seconds late, and reports zero for streams it has not counted. Zero"
     " is shown as unknown."
 )
-CUSTODY = {
+CONSUME_RISKS = {
     Broker.Kind.RABBITMQ: "Messages are removed from the queue once they are stored here. The registry needs to be the"
     " queue's only consumer, and waits while there is another one. Since RabbitMQ 4.0 quorum queues drop messages that"
     " were returned too often: set delivery-limit to -1. Better, send dead letters to a stream, which is copied without"
@@ -37,17 +37,21 @@ CUSTODY = {
 """The side effects of taking messages from a queue, displayed to the user who agrees to it."""
 
 
-def modes(source: DeadLetterSource) -> tuple[str, ...]:
+def list_modes(source: DeadLetterSource) -> tuple[str, ...]:
     """Return the supported reading modes, ordered by the risk for the source."""
     if source.place_kind == STREAM and source.broker.kind == Broker.Kind.RABBITMQ:
         return (Mode.COUNTS, Mode.CURSOR)
     return MODES[Broker.Kind(source.broker.kind)]
 
 
-def risk(source: DeadLetterSource, mode: str) -> str:
+def describe_risk(source: DeadLetterSource, mode: str) -> str:
     """Describe the side effects of a reading mode on the source."""
     kind = Broker.Kind(source.broker.kind)
     if mode == Mode.CONSUME:
-        return CUSTODY[kind]
-    more = (UNCOUNTED if source.place_kind == STREAM else COUNTED.get(kind, "")) if mode == Mode.COUNTS else ""
-    return f"{RISKS[Mode(mode)]} {more}".strip()
+        return CONSUME_RISKS[kind]
+    note = (
+        (STREAM_COUNTING_NOTE if source.place_kind == STREAM else COUNTING_NOTES.get(kind, ""))
+        if mode == Mode.COUNTS
+        else ""
+    )
+    return f"{RISKS[Mode(mode)]} {note}".strip()

@@ -7,9 +7,9 @@ from django.db import transaction
 from django.db.models import F, Func, QuerySet
 
 from registry.dead_letters import failure_headers, parsing, payloads
-from registry.dead_letters.designs import served_design
+from registry.dead_letters.designs import get_served_design
 from registry.dead_letters.masking import HIDDEN, Mask
-from registry.dead_letters.parsing import Terms
+from registry.dead_letters.parsing import TopicDesign
 from registry.errors import Conflict
 from registry.models import DeadLetter, DeadLetterGroup, DeadLetterSource, Payload
 from registry.sealing import Seal, Unsealed
@@ -38,17 +38,17 @@ def refresh_all() -> int:
 @transaction.atomic
 def refresh_batch(source_id: int, letters: QuerySet[DeadLetter]) -> int:
     """Refresh up to BATCH stale messages of the source among these, the newest first. Return how many."""
-    locked = DeadLetterSource.objects.select_for_update(no_key=True, of=("self",))
-    source = locked.select_related("broker__environment", "integration").get(pk=source_id)
+    source_rows = DeadLetterSource.objects.select_for_update(no_key=True, of=("self",))
+    source = source_rows.select_related("broker__environment", "integration").get(pk=source_id)
     stale = letters.filter(source=source, is_stale=True).order_by("-pk")
     batch = _limit_size(list(stale.select_for_update(no_key=True, skip_locked=True, of=("self",))[:BATCH]))
     if not batch:
         return 0
     try:
-        seal = Seal(source.sealed_key)
+        cipher = Seal(source.sealed_key)
     except Unsealed:
         return 0
-    terms = Terms.of(served_design(source), source.topic, masked=source.masked)
+    design = TopicDesign.from_record(get_served_design(source), source.topic, masked=source.masked)
     stored_payloads = Payload.objects.in_bulk([letter.pk for letter in batch])
     groups: dict[int, DeadLetter] = {}
     has_new_keys = False
@@ -56,7 +56,7 @@ def refresh_batch(source_id: int, letters: QuerySet[DeadLetter]) -> int:
         letter.source = source
         if letter.pk in stored_payloads:
             letter.payload = stored_payloads[letter.pk]
-        columns = _compute_columns(letter, seal, terms)
+        columns = _compute_columns(letter, cipher, design)
         changes = {name: value for name, value in columns.items() if getattr(letter, name) != value}
         if changes:
             DeadLetter.objects.filter(pk=letter.pk).update(**changes)
@@ -82,15 +82,15 @@ def _limit_size(letters: list[DeadLetter]) -> list[DeadLetter]:
     return letters
 
 
-def _compute_columns(letter: DeadLetter, seal: Seal, terms: Terms) -> dict[str, Any]:
+def _compute_columns(letter: DeadLetter, cipher: Seal, design: TopicDesign) -> dict[str, Any]:
     try:
-        payload = payloads.opened(letter, seal=seal)
+        payload = payloads.decrypt(letter, cipher=cipher)
     except Conflict:
-        return _hide_error(letter, terms.mask)
-    mask = terms.mask.bind(payload)
+        return _hide_error(letter, design.mask)
+    mask = design.mask.bind(payload)
     return {
-        **parsing.describe_payload(letter.source, payload, parsing.read(payload.body), mask),
-        **parsing.hide_id(letter.source, payloads.open_wire_id(letter, seal=seal), mask),
+        **parsing.describe_payload(letter.source, payload, parsing.parse_body(payload.body), mask),
+        **parsing.hide_id(letter.source, payloads.decrypt_wire_id(letter, cipher=cipher), mask),
         "ordering_key": parsing.hide_key(letter.source, letter.ordering_key, mask),
         "schema_problem": letter.schema_problem and truncate(mask.redact(letter.schema_problem), 500),
     }
@@ -112,7 +112,7 @@ def _rename_group(letter: DeadLetter, *, has_payload: bool) -> None:
     DeadLetterGroup.objects.filter(pk=letter.group_id).update(
         error_class=letter.error_class,
         reason=letter.reason,
-        message=truncate(failure_headers.normalised(letter.message), 300),
+        message=truncate(failure_headers.normalize(letter.message), 300),
     )
 
 

@@ -10,7 +10,7 @@ from registry.models import DatabaseMark
 
 log = logging.getLogger(__name__)
 
-READ = (
+MARK_QUERIES = (
     "SELECT system_identifier FROM pg_control_system()",
     "SELECT left(pg_walfile_name(pg_current_wal_insert_lsn()), 8)",
     "SELECT oid FROM pg_database WHERE datname = current_database()",
@@ -19,47 +19,47 @@ READ = (
 """Identify the server, its timeline, the database and the table. Some platforms, such as Amazon Aurora, don't allow the
 first two queries.
 """
-REFUSED = (ProgrammingError, NotSupportedError, InternalError)
-MOVED = (
+NOT_ALLOWED_ERRORS = (ProgrammingError, NotSupportedError, InternalError)
+RESTORED_REASON = (
     "This database was restored from a backup, or another server took over. If anything may be lost, run manage.py"
     " raise_epoch before you resume."
 )
 
 
-def look() -> bool:
+def pause_if_restored() -> bool:
     """Pause all redrives if this is another database than at the last check, so that nothing is sent automatically.
     Return whether it is.
     """
-    if DatabaseMark.objects.filter(mark=_read()).exists():
+    if DatabaseMark.objects.filter(mark=_read_mark()).exists():
         return False
-    return _moved()
+    return _record_new_mark()
 
 
 @transaction.atomic
-def _moved() -> bool:
-    mark, now = _read(), timezone.now()
-    held, is_first = DatabaseMark.objects.get_or_create(pk=1, defaults={"mark": mark, "since": now})
-    held = DatabaseMark.objects.select_for_update().get(pk=1)
-    if is_first or held.mark == mark:
+def _record_new_mark() -> bool:
+    mark, now = _read_mark(), timezone.now()
+    stored_mark, is_first = DatabaseMark.objects.get_or_create(pk=1, defaults={"mark": mark, "since": now})
+    stored_mark = DatabaseMark.objects.select_for_update().get(pk=1)
+    if is_first or stored_mark.mark == mark:
         return False
-    held.mark, held.since = mark, now
-    held.save(update_fields=("mark", "since"))
-    paused = jobs.halt_all(MOVED, by=None)
-    log.warning("this database is another than before; %s redrives are paused", paused)
+    stored_mark.mark, stored_mark.since = mark, now
+    stored_mark.save(update_fields=("mark", "since"))
+    paused_count = jobs.halt_all(RESTORED_REASON, by=None)
+    log.warning("this database is another than before; %s redrives are paused", paused_count)
     return True
 
 
-def _read() -> str:
-    return "/".join(told for each in READ if (told := _told(each)))
+def _read_mark() -> str:
+    return "/".join(part for query in MARK_QUERIES if (part := _try_query(query)))
 
 
-def _told(question: str) -> str:
+def _try_query(query: str) -> str:
     """Return PostgreSQL's answer, or "" if the platform doesn't allow the query."""
     try:
         with transaction.atomic(), connection.cursor() as cursor:
-            cursor.execute(question)
-            [(told,)] = cursor.fetchall()
-            return str(told)
-    except REFUSED as refused:
-        log.debug("not part of the database's mark: %s", refused)
+            cursor.execute(query)
+            [(answer,)] = cursor.fetchall()
+            return str(answer)
+    except NOT_ALLOWED_ERRORS as error:
+        log.debug("not part of the database's mark: %s", error)
         return ""

@@ -7,11 +7,11 @@ from django.db import transaction
 from django.utils import timezone
 
 from registry import permissions, sealing
-from registry.dead_letters.designs import broker_slug, designed_topic
-from registry.dead_letters.hiding import hide_from_now_on
+from registry.dead_letters.designs import find_designed_topic, to_broker_slug
+from registry.dead_letters.hiding import hide_newly_masked
 from registry.dead_letters.masking import Mask
 from registry.dead_letters.parsing import ID
-from registry.dead_letters.reading_modes import modes, risk
+from registry.dead_letters.reading_modes import describe_risk, list_modes
 from registry.models import Broker, DeadLetterSource, Integration, Person
 from registry.services import locks
 from registry.services.audit import events
@@ -47,12 +47,14 @@ def define(
     by: Person,
 ) -> DeadLetterSource:
     """Define a source for one topic of the approved design. It is only counted until its owner agrees to more."""
-    held = locks.lock_integration(integration.pk)
-    permissions.require_source_keeper(by, held)
-    reading = Validator()
-    named = _place(reading, held, broker, topic=topic, topic_kind=topic_kind, place=place, place_kind=place_kind)
-    fields = named | _fields(
-        reading,
+    locked_integration = locks.lock_integration(integration.pk)
+    permissions.require_source_keeper(by, locked_integration)
+    validator = Validator()
+    place_fields = _validate_place(
+        validator, locked_integration, broker, topic=topic, topic_kind=topic_kind, place=place, place_kind=place_kind
+    )
+    fields = place_fields | _validate_settings(
+        validator,
         masked=masked,
         searchable=searchable,
         retention_days=retention_days,
@@ -60,13 +62,13 @@ def define(
         unknown_policy=unknown_policy,
         returns_within_seconds=returns_within_seconds,
     )
-    fields |= _read_routing(reading, origin_aliases, partitioner)
-    reading.done()
-    made = DeadLetterSource.objects.create(
-        integration=held, broker=broker, sealed_key=sealing.new_key(), created_at=timezone.now(), **fields
+    fields |= _validate_routing(validator, origin_aliases, partitioner)
+    validator.done()
+    source = DeadLetterSource.objects.create(
+        integration=locked_integration, broker=broker, sealed_key=sealing.new_key(), created_at=timezone.now(), **fields
     )
-    _tell("source.defined", made, {"broker": broker.slug, **fields}, by=by)
-    return made
+    _record_event("source.defined", source, {"broker": broker.slug, **fields}, by=by)
+    return source
 
 
 @transaction.atomic
@@ -85,11 +87,11 @@ def change(
     by: Person,
 ) -> DeadLetterSource:
     """Change how messages are stored and redriven. The place itself can't be changed: define another source instead."""
-    held = _held(source)
-    permissions.require_source_keeper(by, held.integration)
-    reading = Validator()
-    fields = _fields(
-        reading,
+    locked_source = _lock_source(source)
+    permissions.require_source_keeper(by, locked_source.integration)
+    validator = Validator()
+    fields = _validate_settings(
+        validator,
         masked=masked,
         searchable=searchable,
         retention_days=retention_days,
@@ -97,37 +99,42 @@ def change(
         unknown_policy=unknown_policy,
         returns_within_seconds=returns_within_seconds,
     ) | {"is_active": is_active}
-    aliases = held.origin_aliases if origin_aliases is None else origin_aliases
-    fields |= _read_routing(reading, aliases, partitioner or held.partitioner)
-    reading.done()
-    before = {name: getattr(held, name) for name in fields}
+    aliases = locked_source.origin_aliases if origin_aliases is None else origin_aliases
+    fields |= _validate_routing(validator, aliases, partitioner or locked_source.partitioner)
+    validator.done()
+    before = {name: getattr(locked_source, name) for name in fields}
     if before != fields:
-        _write(held, fields)
-        hide_from_now_on(held, before)
-        _tell("source.changed", held, {"before": before, "after": fields}, by=by)
-    return held
+        _write(locked_source, fields)
+        hide_newly_masked(locked_source, before)
+        _record_event("source.changed", locked_source, {"before": before, "after": fields}, by=by)
+    return locked_source
 
 
 @transaction.atomic
 def change_mode(source: DeadLetterSource, mode: str, *, agreed: bool = False, by: Person) -> DeadLetterSource:
     """Change how the source is read. `agreed` confirms that the user accepts the side effects described by `risk`."""
-    held = _held(source)
-    permissions.require_source_keeper(by, held.integration)
-    reading = Validator()
-    if mode not in modes(held):
-        broker = held.broker.get_kind_display()
-        reading.add_error("mode", f"is not possible at {broker}", f"Choose {' or '.join(modes(held))}.")
+    locked_source = _lock_source(source)
+    permissions.require_source_keeper(by, locked_source.integration)
+    validator = Validator()
+    if mode not in list_modes(locked_source):
+        broker = locked_source.broker.get_kind_display()
+        validator.add_error("mode", f"is not possible at {broker}", f"Choose {' or '.join(list_modes(locked_source))}.")
     elif mode != Mode.COUNTS and not agreed:
-        reading.add_error("agreed", "is missing", f"Confirm this: {risk(held, mode)}")
-    reading.done()
-    if mode == held.mode:
-        return held
-    before, now = held.mode, timezone.now()
+        validator.add_error("agreed", "is missing", f"Confirm this: {describe_risk(locked_source, mode)}")
+    validator.done()
+    if mode == locked_source.mode:
+        return locked_source
+    before, now = locked_source.mode, timezone.now()
     consent = {"consented_by": by, "consented_at": now} if mode != Mode.COUNTS else {}
     # The new fence prevents a worker that still reads in the old mode from storing messages.
-    _write(held, {"mode": mode, "fence": held.fence + 1, "lease_until": None, **consent})
-    _tell("source.mode_changed", held, {"before": before, "after": mode, "risk": risk(held, mode)}, by=by)
-    return held
+    _write(locked_source, {"mode": mode, "fence": locked_source.fence + 1, "lease_until": None, **consent})
+    _record_event(
+        "source.mode_changed",
+        locked_source,
+        {"before": before, "after": mode, "risk": describe_risk(locked_source, mode)},
+        by=by,
+    )
+    return locked_source
 
 
 @transaction.atomic
@@ -141,22 +148,22 @@ def change_with_mode(
     return change_mode(source, mode, agreed=agreed, by=by)
 
 
-def begin_anew(held: DeadLetterSource) -> None:
-    """Read the current log from its beginning, as a different one than before. `held` must be locked."""
+def restart_log(source: DeadLetterSource) -> None:
+    """Read the current log from its beginning, as a different one than before. `source` must be locked."""
     now = timezone.now()
-    before = held.cursor
-    _write(held, {"cursor": "", "generation": held.generation + 1, "made_anew_at": now})
-    _tell("source.made_anew", held, {"cursor": before, "generation": held.generation}, by=None)
+    before = source.cursor
+    _write(source, {"cursor": "", "generation": source.generation + 1, "made_anew_at": now})
+    _record_event("source.made_anew", source, {"cursor": before, "generation": source.generation}, by=None)
 
 
-def searched_by(source: DeadLetterSource) -> list[str]:
+def list_searchable_names(source: DeadLetterSource) -> list[str]:
     """Return the fields and headers by which messages can be searched, without hidden ones."""
     mask = Mask(source.masked)
-    return [each for each in source.searchable if not mask.covers(each)]
+    return [name for name in source.searchable if not mask.covers(name)]
 
 
-def _place(
-    reading: Validator,
+def _validate_place(
+    validator: Validator,
     integration: Integration,
     broker: Broker,
     *,
@@ -167,25 +174,27 @@ def _place(
 ) -> dict[str, Any]:
     """Validate topic and place against the approved design, because messages are only redriven to the topic."""
     fields = {
-        "topic": reading.line("topic", topic, max_length=300),
-        "place": reading.line("place", place, max_length=300),
-        "topic_kind": _kind(reading, "topic_kind", topic_kind, broker, TOPIC_KINDS),
-        "place_kind": _kind(reading, "place_kind", place_kind, broker, PLACE_KINDS),
+        "topic": validator.line("topic", topic, max_length=300),
+        "place": validator.line("place", place, max_length=300),
+        "topic_kind": _validate_kind(validator, "topic_kind", topic_kind, broker, TOPIC_KINDS),
+        "place_kind": _validate_kind(validator, "place_kind", place_kind, broker, PLACE_KINDS),
     }
-    designed = designed_topic(integration, fields["topic"])
-    if fields["topic"] and designed is None:
-        reading.add_error(
+    record_topic = find_designed_topic(integration, fields["topic"])
+    if fields["topic"] and record_topic is None:
+        validator.add_error(
             "topic", "is not a topic of the approved design", "Choose one of its topics, or have the design approved."
         )
-    elif designed and designed.broker and broker_slug(designed.broker) != broker.slug:
-        reading.add_error("broker", f"is not {designed.broker}, where the design has this topic", "Choose that broker.")
+    elif record_topic and record_topic.broker and to_broker_slug(record_topic.broker) != broker.slug:
+        validator.add_error(
+            "broker", f"is not {record_topic.broker}, where the design has this topic", "Choose that broker."
+        )
     if fields["place"] and fields["place"] == fields["topic"]:
-        reading.add_error(
+        validator.add_error(
             "place", "is the source topic itself", "Enter the queue or stream that receives failed messages."
         )
     other = DeadLetterSource.objects.filter(broker=broker, place=fields["place"]).select_related("integration").first()
     if other:
-        reading.add_error(
+        validator.add_error(
             "place",
             f"is read for {other.integration.name} already",
             "Each queue or stream can only be added as a source once.",
@@ -193,20 +202,20 @@ def _place(
     return fields
 
 
-def _kind(
-    reading: Validator, path: str, value: str, broker: Broker, known: Mapping[Broker.Kind, tuple[str, ...]]
+def _validate_kind(
+    validator: Validator, path: str, value: str, broker: Broker, kinds_by_broker: Mapping[Broker.Kind, tuple[str, ...]]
 ) -> str:
-    kind = reading.line(path, value, max_length=20, required=False)
-    allowed = known.get(Broker.Kind(broker.kind), ())
+    kind = validator.line(path, value, max_length=20, required=False)
+    allowed = kinds_by_broker.get(Broker.Kind(broker.kind), ())
     if allowed and kind not in allowed:
-        reading.add_error(path, "is missing", f"Choose one of {', '.join(allowed)}.")
+        validator.add_error(path, "is missing", f"Choose one of {', '.join(allowed)}.")
     elif kind and not allowed and broker.kind != Broker.Kind.REDIS_STREAMS:
-        reading.add_error(path, f"is not supported by {broker.get_kind_display()}", "Leave it empty.")
+        validator.add_error(path, f"is not supported by {broker.get_kind_display()}", "Leave it empty.")
     return kind
 
 
-def _fields(
-    reading: Validator,
+def _validate_settings(
+    validator: Validator,
     *,
     masked: Iterable[str],
     searchable: Iterable[str],
@@ -215,29 +224,32 @@ def _fields(
     unknown_policy: str,
     returns_within_seconds: int,
 ) -> dict[str, Any]:
-    hidden, shown = _names(reading, "masked", masked), _names(reading, "searchable", searchable)
-    if both := [each for each in shown if Mask(hidden).covers(each)]:
-        reading.add_error(
+    masked_names, searchable_names = (
+        _validate_names(validator, "masked", masked),
+        _validate_names(validator, "searchable", searchable),
+    )
+    if overlap := [name for name in searchable_names if Mask(masked_names).covers(name)]:
+        validator.add_error(
             "searchable",
-            f"names {both[0]}, which is masked",
+            f"names {overlap[0]}, which is masked",
             "Searchable values are stored unencrypted. Remove it from one of the lists.",
         )
-    if ids := [each for each in hidden if any(map(Mask([each]).hides_header, ID))]:
-        reading.add_error(
+    if ids := [name for name in masked_names if any(map(Mask([name]).hides_header, ID))]:
+        validator.add_error(
             "masked", f"names {ids[0]}, which is the id", "The id identifies the message, so it can't be hidden."
         )
     if unknown_policy and unknown_policy not in Policy.values:
-        reading.add_error(
+        validator.add_error(
             "unknown_policy",
             "is not known",
             f"Choose {' or '.join(Policy.values)}, or leave it empty to use the design's.",
         )
-    _within(reading, "retention_days", retention_days, 1, MAX_DAYS)
-    _within(reading, "max_redrives", max_redrives, 1, 100)
-    _within(reading, "returns_within_seconds", returns_within_seconds, 1, 7 * 86_400)
+    _check_range(validator, "retention_days", retention_days, 1, MAX_DAYS)
+    _check_range(validator, "max_redrives", max_redrives, 1, 100)
+    _check_range(validator, "returns_within_seconds", returns_within_seconds, 1, 7 * 86_400)
     return {
-        "masked": hidden,
-        "searchable": shown,
+        "masked": masked_names,
+        "searchable": searchable_names,
         "retention_days": retention_days,
         "max_redrives": max_redrives,
         "unknown_policy": unknown_policy,
@@ -245,39 +257,42 @@ def _fields(
     }
 
 
-def _read_routing(reading: Validator, origin_aliases: Iterable[str], partitioner: str) -> dict[str, Any]:
+def _validate_routing(validator: Validator, origin_aliases: Iterable[str], partitioner: str) -> dict[str, Any]:
     if partitioner not in Partitioner.values:
-        reading.add_error("partitioner", "is not known", f"Choose {' or '.join(Partitioner.values)}.")
-    return {"origin_aliases": _names(reading, "origin_aliases", origin_aliases), "partitioner": str(partitioner)}
+        validator.add_error("partitioner", "is not known", f"Choose {' or '.join(Partitioner.values)}.")
+    return {
+        "origin_aliases": _validate_names(validator, "origin_aliases", origin_aliases),
+        "partitioner": str(partitioner),
+    }
 
 
-def _names(reading: Validator, path: str, values: Iterable[str]) -> list[str]:
-    names = list(dict.fromkeys(each.strip() for each in values if each.strip()))
+def _validate_names(validator: Validator, path: str, values: Iterable[str]) -> list[str]:
+    names = list(dict.fromkeys(name.strip() for name in values if name.strip()))
     if len(names) > MAX_FIELDS:
-        reading.add_error(path, f"are more than {MAX_FIELDS}", "Name fewer.")
-    return [reading.line(path, each) for each in names[:MAX_FIELDS]]
+        validator.add_error(path, f"are more than {MAX_FIELDS}", "Name fewer.")
+    return [validator.line(path, name) for name in names[:MAX_FIELDS]]
 
 
-def _within(reading: Validator, path: str, value: int, minimum: int, maximum: int) -> None:
+def _check_range(validator: Validator, path: str, value: int, minimum: int, maximum: int) -> None:
     if not minimum <= value <= maximum:
-        reading.add_error(path, "is out of range", f"Write a number from {minimum:,} to {maximum:,}.")
+        validator.add_error(path, "is out of range", f"Write a number from {minimum:,} to {maximum:,}.")
 
 
-def _held(source: DeadLetterSource) -> DeadLetterSource:
+def _lock_source(source: DeadLetterSource) -> DeadLetterSource:
     """Return the source, locked after its integration."""
-    owner = locks.lock_integration(source.integration_id)
-    found = DeadLetterSource.objects.select_for_update(no_key=True, of=("self",)).select_related("broker__environment")
-    held = found.get(pk=source.pk)
-    held.integration = owner
-    return held
+    integration = locks.lock_integration(source.integration_id)
+    rows = DeadLetterSource.objects.select_for_update(no_key=True, of=("self",)).select_related("broker__environment")
+    locked_source = rows.get(pk=source.pk)
+    locked_source.integration = integration
+    return locked_source
 
 
-def _write(held: DeadLetterSource, fields: dict[str, Any]) -> None:
+def _write(source: DeadLetterSource, fields: dict[str, Any]) -> None:
     for name, value in fields.items():
-        setattr(held, name, value)
-    held.save(update_fields=list(fields))
+        setattr(source, name, value)
+    source.save(update_fields=list(fields))
 
 
-def _tell(kind: str, source: DeadLetterSource, data: dict[str, Any], *, by: Person | None) -> None:
+def _record_event(kind: str, source: DeadLetterSource, data: dict[str, Any], *, by: Person | None) -> None:
     subject = f"integration/{source.integration.slug}/{source.broker.environment.slug}/source/{source.pk}"
     events.record(kind, by=by, integration=source.integration, subject=subject, data={"place": source.place, **data})

@@ -14,7 +14,7 @@ from registry.models import DeadLetterSource, GroupHour
 DAY = 24
 LEVEL_HOURS = 72
 HOUR = timedelta(hours=1)
-MUCH = 1.5
+TREND_FACTOR = 1.5
 """Failures are rising if there are at least this many times as many as the day before."""
 
 # Looks up one reading per hour and source, instead of reading all sixty, since there may be hundreds of sources.
@@ -57,45 +57,45 @@ class Trend:
         return sum(self.hours[:DAY])
 
     @property
-    def course(self) -> str:
+    def direction(self) -> str:
         """Return whether failures are rising, falling or steady, or quiet if there were none."""
         last, before = self.last_day, self.day_before
         if last == before:
             return "steady" if last else "quiet"
-        if last >= before * MUCH:
+        if last >= before * TREND_FACTOR:
             return "rising"
-        return "falling" if last * MUCH <= before else "steady"
+        return "falling" if last * TREND_FACTOR <= before else "steady"
 
 
-def of_groups(groups: Iterable[int]) -> dict[int, Trend]:
+def load_group_trends(groups: Iterable[int]) -> dict[int, Trend]:
     """The trend of each of these groups."""
     keys = list(groups)
-    newest = hour_of(timezone.now())
+    newest = truncate_to_hour(timezone.now())
     counts = {key: [0] * 2 * DAY for key in keys}
-    found = GroupHour.objects.filter(group__in=keys, hour__gt=newest - 2 * DAY * HOUR, hour__lte=newest)
-    for key, hour, count in found.values_list("group", "hour", "letters"):
+    rows = GroupHour.objects.filter(group__in=keys, hour__gt=newest - 2 * DAY * HOUR, hour__lte=newest)
+    for key, hour, count in rows.values_list("group", "hour", "letters"):
         counts[key][-1 - (newest - hour) // HOUR] = count
     return {key: Trend(tuple(hours)) for key, hours in counts.items()}
 
 
-def of_source(source: DeadLetterSource) -> list[Level]:
+def load_source_levels(source: DeadLetterSource) -> list[Level]:
     """Return the last three days of a source by hour, the latest last. Hours without a reading are omitted."""
-    newest = hour_of(timezone.now())
+    newest = truncate_to_hour(timezone.now())
     readings = source.readings.filter(minute__gte=newest - (LEVEL_HOURS - 1) * HOUR)
     hours = readings.annotate(hour=TruncHour("minute", tzinfo=UTC)).values("hour").order_by("hour")
-    found = hours.annotate(most=Max("messages"), oldest=Max(F("minute") - Coalesce("oldest_at", "open_since")))
-    levels = found.values_list("hour", "most", "oldest")
-    return [Level((newest - hour) // HOUR, most, oldest) for hour, most, oldest in levels]
+    hourly_maxima = hours.annotate(most=Max("messages"), oldest=Max(F("minute") - Coalesce("oldest_at", "open_since")))
+    levels = hourly_maxima.values_list("hour", "most", "oldest")
+    return [Level((newest - hour) // HOUR, max_messages, oldest) for hour, max_messages, oldest in levels]
 
 
-def depths(sources: Iterable[int]) -> dict[int, list[int | None]]:
+def load_depths(sources: Iterable[int]) -> dict[int, list[int | None]]:
     """Return the number of messages at each source at the end of each hour of a day, the latest last."""
-    newest = hour_of(timezone.now())
+    newest = truncate_to_hour(timezone.now())
     with connection.cursor() as cursor:
         cursor.execute(_DEPTHS, [newest - (DAY - 1) * HOUR, newest, list(sources)])
         return dict(cursor.fetchall())
 
 
-def hour_of(moment: datetime) -> datetime:
+def truncate_to_hour(at: datetime) -> datetime:
     """Return the start of the hour (in UTC) that contains this time."""
-    return moment.astimezone(UTC).replace(minute=0, second=0, microsecond=0)
+    return at.astimezone(UTC).replace(minute=0, second=0, microsecond=0)

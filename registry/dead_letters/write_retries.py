@@ -6,11 +6,11 @@ from typing import TypeVar
 
 from django.db import InterfaceError, OperationalError, connection
 
-Written = TypeVar("Written")
+Result = TypeVar("Written")
 RETRY_EVERY_S = 0.5
 
 
-def written(write: Callable[[], Written], *, within_s: float) -> Written:
+def write_with_retries(write: Callable[[], Result], *, within_s: float) -> Result:
     """Call `write` until the database accepts it, and return its result. Raise the error after `within_s` seconds, or
     at once in a transaction.
     """

@@ -39,7 +39,7 @@ def test_an_architect_edits_what_they_own_or_have_just_created(approved, ben, an
 def test_messages_are_for_the_teams_and_people_on_call(letter, mia, paul, oncall, ada, ann, zoe, mallory):
     everyone = (mia, paul, oncall, ada, ann, zoe, mallory)
     assert [each for each in everyone if permissions.may_read_messages(each, letter.source_id)] == [mia, paul, oncall]
-    for read in (actions.shown, actions.raw):
+    for read in (actions.get_masked_content, actions.download_unmasked):
         with pytest.raises(NotAllowed):
             read(letter, by=mallory)
 

@@ -172,7 +172,7 @@ def test_sources_burn_by_their_oldest_open_letter_ones_own_teams_first(
     DeadLetter.objects.filter(source__place="older").update(state="parked", version=F("version") + 1)
     assert burning(ops) == [("own", 2, False), ("old", 1, False)]
     with django_assert_num_queries(2):
-        assert len(services.longest(ops, limit=1)) == 1
+        assert len(services.list_longest_waiting(ops, limit=1)) == 1
 
 
 def test_nothing_is_said_of_dead_letters_where_none_lies_open(approved: Integration, ops: Person) -> None:

@@ -164,7 +164,7 @@ def letters_lie_there() -> None:
     )
     source = DeadLetterSource.objects.get()
     assert (source.depth, source.harvested, source.trouble) == (110, 110, "")
-    assert ledger.imbalance() == 0
+    assert ledger.count_imbalance() == 0
     odd = DeadLetter.objects.exclude(schema_problem="")
     assert {each.error_class.rpartition(".")[2] for each in odd} >= {"InvalidFormatException"}
 

@@ -9,24 +9,24 @@ from .base import (
     MESSAGE_ID,
     Broker,
     BrokerError,
-    Busy,
+    BrokerMessage,
     Depth,
-    Found,
     Headers,
     IdKind,
-    Looked,
+    MessageBatch,
     Mode,
     NoSuchPlace,
-    NotPossible,
-    Outcome,
-    Outgoing,
+    OutgoingMessage,
+    PeekResult,
     Place,
-    Sent,
-    Taken,
+    QueueBusy,
+    SendOutcome,
+    SendStatus,
     Unreachable,
+    UnsupportedOperation,
     Value,
-    first,
-    text_of,
+    get_header,
+    to_text,
 )
 
 __all__ = [
@@ -37,25 +37,25 @@ __all__ = [
     "MESSAGE_ID",
     "Broker",
     "BrokerError",
-    "Busy",
+    "BrokerMessage",
     "Depth",
-    "Found",
     "Headers",
     "IdKind",
-    "Looked",
+    "MessageBatch",
     "Mode",
     "NoSuchPlace",
-    "NotPossible",
-    "Outcome",
-    "Outgoing",
+    "OutgoingMessage",
+    "PeekResult",
     "Place",
-    "Sent",
-    "Taken",
+    "QueueBusy",
+    "SendOutcome",
+    "SendStatus",
     "Unreachable",
+    "UnsupportedOperation",
     "Value",
     "connect",
-    "first",
-    "text_of",
+    "get_header",
+    "to_text",
 ]
 
 BROKERS = {
@@ -72,5 +72,5 @@ def connect(broker: str, place: Place) -> Broker:
     reached.
     """
     module, _, name = BROKERS[broker].rpartition(".")
-    made: Broker = getattr(import_module(module), name)(place)
-    return made
+    client: Broker = getattr(import_module(module), name)(place)
+    return client

@@ -7,7 +7,7 @@ import amqp
 from amqp.serialization import dumps
 
 from . import amqp_tables
-from .base import AMQP_TYPES, AMQP_UNREAD, Headers, Outgoing, Value
+from .base import AMQP_TYPES, AMQP_UNREAD, Headers, OutgoingMessage, Value
 
 PROPERTY = "amqp:"
 """The prefix of headers that hold the message's own properties, such as its correlation id."""
@@ -18,7 +18,7 @@ PROPERTIES = (
 CONTENT_TYPE = "content-type"
 ID = f"{PROPERTY}message_id"
 """Holds a message id that the database can't store."""
-OF_THE_BROKER = frozenset({"x-death", "x-opt-deaths", "x-delivery-count", "x-acquired-count", "x-stream-offset"})
+BROKER_HEADERS = frozenset({"x-death", "x-opt-deaths", "x-delivery-count", "x-acquired-count", "x-stream-offset"})
 PERSISTENT = 2
 
 
@@ -53,15 +53,15 @@ def read_headers(message: Any) -> tuple[Headers, Headers]:
     if "\0" in properties.get("message_id", ""):
         extras.append((ID, properties["message_id"]))
     # A header with a recorded type is never taken for the property of the same name.
-    for name in filter(_names_property, table):
+    for name in filter(_is_property_name, table):
         types.setdefault(name, "")
-    types = {name: header_type for name, header_type in types.items() if name not in OF_THE_BROKER}
+    types = {name: header_type for name, header_type in types.items() if name not in BROKER_HEADERS}
     if types and AMQP_UNREAD not in table:
         extras.append((AMQP_TYPES, types))
     return tuple(headers), tuple(extras)
 
 
-def build_message(message: Outgoing) -> ExactMessage:
+def build_message(message: OutgoingMessage) -> ExactMessage:
     recorded_types = dict(message.headers).get(AMQP_TYPES)
     types = recorded_types if isinstance(recorded_types, dict) else {}
     table: dict[str, Value] = {}
@@ -70,7 +70,7 @@ def build_message(message: Outgoing) -> ExactMessage:
         properties["message_id"] = message.message_id
     for name, value in message.headers:
         is_in_table = name in types and name not in table
-        if is_in_table or not _names_property(name):
+        if is_in_table or not _is_property_name(name):
             table[name] = value
         elif name == CONTENT_TYPE:
             properties["content_type"] = str(value)
@@ -81,5 +81,5 @@ def build_message(message: Outgoing) -> ExactMessage:
     return ExactMessage(message.body, tuple(table.items()), types, **properties)
 
 
-def _names_property(name: str) -> bool:
+def _is_property_name(name: str) -> bool:
     return name == CONTENT_TYPE or name.startswith(PROPERTY)

@@ -24,7 +24,7 @@ NUMBER_FORMATS |= {"f": ">f", "d": ">d"}
 OTHER_SIZES = {"V": 0, "t": 1, "D": 5, "T": 8}
 
 
-class _Reader:
+class _ValueReader:
     """Reads the value of one header."""
 
     def __init__(self) -> None:
@@ -34,7 +34,7 @@ class _Reader:
         """Return the value, and its type if that differs from the default. Types are nested like their values."""
         if code not in "FA":
             value = _read_scalar(code, content)
-            return value, None if code == _default_code(value) else code
+            return value, None if code == _get_default_code(value) else code
         if depth >= MAX_DEPTH:
             self.is_exact = False
             return None, None
@@ -55,7 +55,7 @@ def read_table(table: bytes) -> tuple[dict[str, Value], dict[str, Value]]:
     headers: dict[str, Value] = {}
     types: dict[str, Value] = {}
     for name, code, content in _split_table(table):
-        reader = _Reader()
+        reader = _ValueReader()
         value, value_type = reader.read(code, content)
         if name in headers or not reader.is_exact:
             value_type = INEXACT
@@ -123,7 +123,7 @@ def _read_scalar(code: str, content: bytes) -> Value:
     return content
 
 
-def _default_code(value: Value) -> str:
+def _get_default_code(value: Value) -> str:
     match value:
         case None:
             return "V"
@@ -149,7 +149,7 @@ def _write_value(value: Value, value_type: Value) -> bytes:
         # An edited value may no longer fit its type.
         with suppress(ValueError, ArithmeticError, StructError):
             return _write_scalar(value_type, value)
-    return _write_scalar(_default_code(value), value)
+    return _write_scalar(_get_default_code(value), value)
 
 
 def _write_scalar(code: str, value: Value) -> bytes:
@@ -162,11 +162,11 @@ def _write_scalar(code: str, value: Value) -> bytes:
             content = b""
         case "t", bool():
             content = pack("?", value)
-        case "T", datetime() as moment:
-            content = pack(">Q", timegm(moment.utctimetuple()))
+        case "T", datetime() as timestamp:
+            content = pack(">Q", timegm(timestamp.utctimetuple()))
         case "D", str() as digits:
-            whole, _, fraction = digits.partition(".")
-            content = pack(">Bi", len(fraction), int(whole + fraction))
+            integer, _, fraction = digits.partition(".")
+            content = pack(">Bi", len(fraction), int(integer + fraction))
         case "S" | "x", str() as text:
             content = _prefix_length(text.encode(errors="surrogatepass"))
         case "S" | "x", bytes() as raw:

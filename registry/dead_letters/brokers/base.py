@@ -58,7 +58,7 @@ class IdKind(StrEnum):
     """Not at all: two messages with equal bytes may be different ones, so they are never treated as the same."""
 
 
-class Sent(StrEnum):
+class SendStatus(StrEnum):
     """What is known about a message after it was sent."""
 
     CONFIRMED = "confirmed"
@@ -81,7 +81,7 @@ class Unreachable(BrokerError):
     """The broker can't be reached, or the connection was lost."""
 
 
-class Busy(BrokerError):
+class QueueBusy(BrokerError):
     """Another consumer is reading, and only one may."""
 
 
@@ -89,7 +89,7 @@ class NoSuchPlace(BrokerError):
     """The broker has no queue, stream or topic of this name."""
 
 
-class NotPossible(BrokerError):
+class UnsupportedOperation(BrokerError):
     """This kind of source doesn't support the operation without side effects."""
 
 
@@ -114,7 +114,7 @@ class Depth:
 
 
 @dataclass(frozen=True, slots=True)
-class Found:
+class BrokerMessage:
     """A message as it was found at its source."""
 
     position: str
@@ -135,7 +135,7 @@ class Found:
     is_ordered: bool = True
     """Whether messages with the same key are in order. Message groups in a standard SQS queue aren't."""
 
-    def identity(self, mode: Mode) -> tuple[IdKind, str]:
+    def identify(self, mode: Mode) -> tuple[IdKind, str]:
         """Return what distinguishes the message from all others of its source."""
         if mode is Mode.CURSOR:
             return IdKind.OFFSET, f"{self.partition}/{self.position}" if self.partition else self.position
@@ -148,28 +148,28 @@ class Found:
         """Return a hash that shows whether another message has taken this position. Cursors contain it, so its format
         must never change.
         """
-        placed = self.placed_at.isoformat() if self.placed_at else ""
-        told = repr((self.body, self.key, self.message_id, placed))
-        return hashlib.sha256(told.encode(errors="surrogatepass")).hexdigest()[:12]
+        placed_at = self.placed_at.isoformat() if self.placed_at else ""
+        content = repr((self.body, self.key, self.message_id, placed_at))
+        return hashlib.sha256(content.encode(errors="surrogatepass")).hexdigest()[:12]
 
 
 @dataclass(frozen=True, slots=True)
-class Looked:
+class PeekResult:
     """The messages after a cursor, and the next cursor.
 
     If there are no messages, the cursor stays the same or moves past messages that were dropped.
     """
 
-    messages: tuple[Found, ...]
+    messages: tuple[BrokerMessage, ...]
     cursor: str
     skipped: bool = False
     """Whether the source may have dropped messages before they were read."""
-    made_anew: bool = False
+    is_recreated: bool = False
     """Whether the cursor belongs to a log that was replaced. Nothing is read in that case."""
 
 
 @dataclass(frozen=True, slots=True)
-class Outgoing:
+class OutgoingMessage:
     """A message to send, as its consumer will receive it."""
 
     body: bytes
@@ -177,7 +177,7 @@ class Outgoing:
     key: bytes | None = None
     message_id: str = ""
     content_type: str = ""
-    once: str = ""
+    deduplication_id: str = ""
     """Identifies all attempts to send the same dead letter, for brokers that remove duplicates."""
     routing_key: str | None = None
     """The original routing key or NATS subject, if it is known."""
@@ -187,24 +187,24 @@ class Outgoing:
 
 
 @dataclass(frozen=True, slots=True)
-class Outcome:
-    sent: Sent
+class SendOutcome:
+    sent: SendStatus
     why: str = ""
 
 
-class Taken(Protocol):
+class MessageBatch(Protocol):
     """Messages taken from a queue: all that were delivered to this client. They are returned to the queue when the
     block ends, unless they were acknowledged.
     """
 
     @property
-    def messages(self) -> Sequence[Found]: ...
+    def messages(self) -> Sequence[BrokerMessage]: ...
 
     @property
     def is_all(self) -> bool:
         """Whether the queue is certainly empty, and no other consumer holds any of its messages."""
 
-    def settle(self) -> bool:
+    def acknowledge(self) -> bool:
         """Acknowledge the messages, which must be committed to the database before. Return whether the broker certainly
         received the acknowledgement.
         """
@@ -218,28 +218,30 @@ class Broker(Protocol):
     def depth(self, *, reads: bool = False) -> Depth:
         """Count the messages. They are only read for this if `reads` is set, which needs the owner's consent."""
 
-    def lag(self, group: str) -> int | None:
+    def measure_lag(self, group: str) -> int | None:
         """Return how many messages a consumer group has not finished. None if the broker doesn't know the group.
 
         A queue has no groups: its messages wait for whoever consumes it.
         """
         return self.depth().messages
 
-    def look(self, cursor: str, limit: int) -> Looked:
+    def peek(self, cursor: str, limit: int) -> PeekResult:
         """Return up to `limit` messages after `cursor` ("" for the beginning), or MAX_BYTES, without side effects.
 
         A log that was deleted and created again, or replaced by another one of the same name, is recognized by the
         message at the cursor's position, or because the log ends before it.
         """
 
-    def take(self, limit: int, *, once_alone: Callable[[], None] | None = None) -> AbstractContextManager[Taken]:
+    def take(
+        self, limit: int, *, on_exclusive: Callable[[], None] | None = None
+    ) -> AbstractContextManager[MessageBatch]:
         """Take up to `limit` messages, or MAX_BYTES, exclusively. Raises Busy if another consumer reads and only one
         may.
 
-        `once_alone` is called when there is no other consumer, before any message is delivered.
+        `on_exclusive` is called when there is no other consumer, before any message is delivered.
         """
 
-    def send(self, message: Outgoing) -> Outcome:
+    def send(self, message: OutgoingMessage) -> SendOutcome:
         """Send one message, and wait until the broker accepts or refuses it.
 
         Content that can't be carried is reported as UNFIT instead of raised, since it would fail each time. A
@@ -249,31 +251,35 @@ class Broker(Protocol):
     def close(self) -> None: ...
 
 
-class Log:
+class LogBroker:
     """Base class of places whose messages stay when they are read."""
 
     modes = frozenset({Mode.COUNTS, Mode.CURSOR})
 
-    def take(self, limit: int, *, once_alone: Callable[[], None] | None = None) -> AbstractContextManager[Taken]:
-        raise NotPossible("A log is read by offset. Its messages can't be taken out.")
+    def take(
+        self, limit: int, *, on_exclusive: Callable[[], None] | None = None
+    ) -> AbstractContextManager[MessageBatch]:
+        raise UnsupportedOperation("A log is read by offset. Its messages can't be taken out.")
 
 
-MADE_ANEW = Looked((), "", made_anew=True)
+LOG_RECREATED = PeekResult((), "", is_recreated=True)
 
 
-def text_of(value: Value) -> str:
+def to_text(value: Value) -> str:
     """Return the value of a header as text, whatever its type."""
     if isinstance(value, bytes):
         return value.decode(errors="replace")
     return "" if value is None else str(value)
 
 
-def unwritable(message: Outgoing) -> str:
+def check_encodable(message: OutgoingMessage) -> str:
     """Describe the text in the message that can't be encoded as UTF-8, or return "". Clients fail on such text, and
     Kafka's client crashes.
     """
-    texts = {"id": message.message_id} | {f"header {name!r}": name + text_of(value) for name, value in message.headers}
-    return next((f"Its {what} is not text that can be sent." for what, text in texts.items() if not _is_text(text)), "")
+    texts = {"id": message.message_id} | {f"header {name!r}": name + to_text(value) for name, value in message.headers}
+    return next(
+        (f"Its {label} is not text that can be sent." for label, text in texts.items() if not _is_text(text)), ""
+    )
 
 
 def _is_text(text: str) -> bool:
@@ -284,7 +290,7 @@ def _is_text(text: str) -> bool:
     return True
 
 
-def first(headers: Headers, *names: str) -> str:
+def get_header(headers: Headers, *names: str) -> str:
     """Return the value of the first of these headers that is present, as text. Names are case-insensitive."""
-    found = {name.lower(): value for name, value in reversed(headers)}
-    return next((text_of(found[each.lower()]) for each in names if each.lower() in found), "")
+    by_name = {name.lower(): value for name, value in reversed(headers)}
+    return next((to_text(by_name[name.lower()]) for name in names if name.lower() in by_name), "")

@@ -22,26 +22,26 @@ from confluent_kafka import (
 from .base import (
     ELSEWHERE,
     KAFKA_UNREAD,
-    MADE_ANEW,
+    LOG_RECREATED,
     MAX_BYTES,
     MESSAGE_ID,
     Broker,
     BrokerError,
+    BrokerMessage,
     Depth,
-    Found,
     Headers,
-    Log,
-    Looked,
+    LogBroker,
     NoSuchPlace,
-    Outcome,
-    Outgoing,
+    OutgoingMessage,
+    PeekResult,
     Place,
-    Sent,
+    SendOutcome,
+    SendStatus,
     Unreachable,
     Value,
-    first,
-    text_of,
-    unwritable,
+    check_encodable,
+    get_header,
+    to_text,
 )
 
 TIMEOUT_S = 10
@@ -49,11 +49,11 @@ QUIET_S = 5
 """How many seconds a partition with unread messages may send nothing."""
 LATEST_MS = 253_402_300_799_999
 """The last millisecond that `datetime` can represent."""
-KNOWN_BY = ("ce_id", MESSAGE_ID)
-GIVEN = methodcaller("headers")
+ID_HEADERS = ("ce_id", MESSAGE_ID)
+GET_HEADERS = methodcaller("headers")
 """The client may return a value and set an exception at once. Called this way, Python always checks for the exception.
 """
-SENDS = {
+PRODUCER_CONFIG = {
     "acks": "all",
     "enable.idempotence": True,
     "message.timeout.ms": TIMEOUT_S * 1000,
@@ -62,11 +62,11 @@ SENDS = {
 }
 ANY_PARTITION = -1
 PARTITIONERS = {"murmur2": "murmur2_random", "crc32": "consistent_random", "fnv1a": "fnv1a_random"}
-NOTHING: tuple[str, Value] = ("kafka:value", "Empty: deletes the key from a compacted topic.")
+TOMBSTONE: tuple[str, Value] = ("kafka:value", "Empty: deletes the key from a compacted topic.")
 """Marks a message without a value, so that it is sent without one again. An edited body takes precedence."""
 NOT_COPIED = "Kafka did not copy the record: errors.deadletterqueue.copy.record.enable is not set for its share group."
 SHARE_GROUP = "__dlq.errors.topic"
-UNFIT = frozenset(
+UNSENDABLE_ERRORS = frozenset(
     {
         KafkaError.MSG_SIZE_TOO_LARGE,
         KafkaError.INVALID_MSG,
@@ -90,14 +90,14 @@ REFUSALS = frozenset(
 """Errors after which the broker certainly doesn't have the message."""
 
 
-class Ended(NamedTuple):
+class PartitionCursor(NamedTuple):
     """The position reached in a partition: the next offset, and the trace of the message before it, if known."""
 
     next: int
     trace: str = ""
 
 
-class Kafka(Log, Broker):
+class Kafka(LogBroker, Broker):
     """A Kafka topic. The URL is host:port, or several separated by commas; kafkas://user:password@… uses TLS.
 
     The cursor is the position reached in each partition, as JSON.
@@ -105,146 +105,175 @@ class Kafka(Log, Broker):
 
     def __init__(self, place: Place) -> None:
         self.name = place.name
-        shared = {**_reached(place.url), "log_level": 0, "socket.timeout.ms": TIMEOUT_S * 1000}
-        reads = {"group.id": "integration-registry", "enable.auto.commit": False, "enable.auto.offset.store": False}
+        common_config = {**_build_connection_config(place.url), "log_level": 0, "socket.timeout.ms": TIMEOUT_S * 1000}
+        consumer_config = {
+            "group.id": "integration-registry",
+            "enable.auto.commit": False,
+            "enable.auto.offset.store": False,
+        }
         # Limits the client's prefetch.
-        reads |= {"fetch.wait.max.ms": 20, "queued.max.messages.kbytes": MAX_BYTES // 1_024}
+        consumer_config |= {"fetch.wait.max.ms": 20, "queued.max.messages.kbytes": MAX_BYTES // 1_024}
         # The last offsets may have no message, because they are transaction markers or were compacted.
-        reads |= {"enable.partition.eof": True}
-        self.reads = shared | reads
+        consumer_config |= {"enable.partition.eof": True}
+        self.reads = common_config | consumer_config
         self.consumer = Consumer(self.reads)
-        self.sends = shared | SENDS
+        self.producer_config = common_config | PRODUCER_CONFIG
         self.producers: dict[tuple[str, str], Producer] = {}
-        self._partitions()
+        self._list_partitions()
 
     def depth(self, *, reads: bool = False) -> Depth:
-        bounds = self._bounds()
-        lying = {each: low for each, (low, high) in bounds.items() if low < high}
-        return Depth(sum(high - low for low, high in bounds.values()), self._oldest(lying) if reads else None)
+        bounds = self._fetch_bounds()
+        first_offsets = {partition: low for partition, (low, high) in bounds.items() if low < high}
+        return Depth(
+            sum(high - low for low, high in bounds.values()), self._fetch_oldest_time(first_offsets) if reads else None
+        )
 
-    def lag(self, group: str) -> int | None:
-        bounds = self._bounds()
+    def measure_lag(self, group: str) -> int | None:
+        bounds = self._fetch_bounds()
         # Without a subscription, the client only reads the group's offsets and doesn't join it.
         reader = Consumer(self.reads | {"group.id": group})
         try:
-            places = [TopicPartition(self.name, each) for each in bounds]
-            reached = {each.partition: each.offset for each in reader.committed(places, timeout=TIMEOUT_S)}
-        except KafkaException as problem:
-            raise BrokerError(f"Kafka does not report the offsets of group {group}: {problem}") from None
+            partitions = [TopicPartition(self.name, partition) for partition in bounds]
+            offsets = {
+                topic_partition.partition: topic_partition.offset
+                for topic_partition in reader.committed(partitions, timeout=TIMEOUT_S)
+            }
+        except KafkaException as error:
+            raise BrokerError(f"Kafka does not report the offsets of group {group}: {error}") from None
         finally:
             reader.close()
-        if all(offset < 0 for offset in reached.values()):
+        if all(offset < 0 for offset in offsets.values()):
             return None
-        return sum(high - max(low, reached[each]) for each, (low, high) in bounds.items())
+        return sum(high - max(low, offsets[partition]) for partition, (low, high) in bounds.items())
 
-    def look(self, cursor: str, limit: int) -> Looked:
-        held, bounds = _ended(cursor), self._bounds()
-        if any(ended.next > bounds.get(each, (0, 0))[1] for each, ended in held.items()):
-            return MADE_ANEW
-        skipped = any(each in held and held[each].next < low for each, (low, _) in bounds.items())
-        ended = {each: max(held.get(each, Ended(low)), Ended(low)) for each, (low, _) in bounds.items()}
+    def peek(self, cursor: str, limit: int) -> PeekResult:
+        old_cursors, bounds = _parse_cursor(cursor), self._fetch_bounds()
+        if any(position.next > bounds.get(partition, (0, 0))[1] for partition, position in old_cursors.items()):
+            return LOG_RECREATED
+        skipped = any(
+            partition in old_cursors and old_cursors[partition].next < low for partition, (low, _) in bounds.items()
+        )
+        cursors = {
+            partition: max(old_cursors.get(partition, PartitionCursor(low)), PartitionCursor(low))
+            for partition, (low, _) in bounds.items()
+        }
         # Start with the last message seen: it shows whether this is still the same log.
-        start = {each: max(ended[each].next - 1, low) for each, (low, _) in bounds.items()}
-        ends = {each: high for each, (_, high) in bounds.items() if start[each] < high}
-        new = {each: ended[each].next for each in ends}
-        read = self._read(start, ends, limit + len(ends), new)
-        seen = [each for each in read if int(each.position) < ended[int(each.partition)].next]
-        if any(ended[int(each.partition)].trace not in ("", each.trace) for each in seen):
-            return MADE_ANEW
-        found = [each for each in read if int(each.position) >= ended[int(each.partition)].next][:limit]
-        ended |= {int(each.partition): Ended(int(each.position) + 1, each.trace) for each in (*seen, *found)}
-        return Looked(tuple(found), _cursor(ended), skipped)
+        start = {partition: max(cursors[partition].next - 1, low) for partition, (low, _) in bounds.items()}
+        ends = {partition: high for partition, (_, high) in bounds.items() if start[partition] < high}
+        new_offsets = {partition: cursors[partition].next for partition in ends}
+        messages = self._read(start, ends, limit + len(ends), new_offsets)
+        old_messages = [message for message in messages if int(message.position) < cursors[int(message.partition)].next]
+        if any(cursors[int(message.partition)].trace not in ("", message.trace) for message in old_messages):
+            return LOG_RECREATED
+        new_messages = [
+            message for message in messages if int(message.position) >= cursors[int(message.partition)].next
+        ][:limit]
+        cursors |= {
+            int(message.partition): PartitionCursor(int(message.position) + 1, message.trace)
+            for message in (*old_messages, *new_messages)
+        }
+        return PeekResult(tuple(new_messages), _format_cursor(cursors), skipped)
 
-    def send(self, message: Outgoing) -> Outcome:
-        if why := unwritable(message):
-            return Outcome(Sent.UNFIT, why)
+    def send(self, message: OutgoingMessage) -> SendOutcome:
+        if reason := check_encodable(message):
+            return SendOutcome(SendStatus.UNFIT, reason)
         if KAFKA_UNREAD in dict(message.headers):
-            return Outcome(Sent.UNFIT, "Its headers could not be read, so it is not sent.")
-        is_gone = message.partition not in (None, *self._partitions())
-        if is_gone:
+            return SendOutcome(SendStatus.UNFIT, "Its headers could not be read, so it is not sent.")
+        is_partition_missing = message.partition not in (None, *self._list_partitions())
+        if is_partition_missing:
             message = replace(message, partition=None)
         error = self._produce(message, compression="none")
         if isinstance(error, KafkaError) and error.code() == KafkaError.MSG_SIZE_TOO_LARGE:
             # The limit applies after compression, so the message may have fitted when its producer compressed it.
             error = self._produce(message, compression="gzip")
-        if isinstance(error, Outcome):
+        if isinstance(error, SendOutcome):
             return error
         if error is not None:
-            return _told(error, otherwise=Sent.UNKNOWN)
-        return Outcome(Sent.CONFIRMED, "Its original partition doesn't exist, so its key chose one." if is_gone else "")
+            return _classify_error(error, otherwise=SendStatus.UNKNOWN)
+        return SendOutcome(
+            SendStatus.CONFIRMED,
+            "Its original partition doesn't exist, so its key chose one." if is_partition_missing else "",
+        )
 
-    def _produce(self, message: Outgoing, *, compression: str) -> KafkaError | Outcome | None:
+    def _produce(self, message: OutgoingMessage, *, compression: str) -> KafkaError | SendOutcome | None:
         """Return the broker's error or None, or the outcome if the broker didn't answer."""
         settings = (PARTITIONERS[message.partitioner], compression)
         if settings not in self.producers:
             self.producers[settings] = Producer(
-                self.sends | {"partitioner": settings[0], "compression.type": compression}
+                self.producer_config | {"partitioner": settings[0], "compression.type": compression}
             )
         producer = self.producers[settings]
         answers: list[KafkaError | None] = []
         try:
             producer.produce(
                 self.name,
-                None if not message.body and NOTHING in message.headers else message.body,
+                None if not message.body and TOMBSTONE in message.headers else message.body,
                 message.key,
                 partition=ANY_PARTITION if message.partition is None else message.partition,
-                headers=_headers(message),
+                headers=_encode_headers(message),
                 on_delivery=lambda error, _: answers.append(error),
             )
-        except (KafkaException, BufferError) as refused:
-            return _told(refused.args[0], otherwise=Sent.REFUSED)
+        except (KafkaException, BufferError) as produce_error:
+            return _classify_error(produce_error.args[0], otherwise=SendStatus.REFUSED)
         try:
             producer.flush(TIMEOUT_S * 2)
-        except (KafkaException, SystemError) as fatal:
+        except (KafkaException, SystemError) as fatal_error:
             # The producer can't be used after a fatal error, which Python may raise as a SystemError.
             del self.producers[settings]
-            return _told(_fatal(fatal), otherwise=Sent.UNKNOWN)
+            return _classify_error(_unwrap_fatal_error(fatal_error), otherwise=SendStatus.UNKNOWN)
         if not answers:
-            return Outcome(Sent.UNKNOWN, "Kafka did not confirm that it received the message.")
+            return SendOutcome(SendStatus.UNKNOWN, "Kafka did not confirm that it received the message.")
         return answers[0]
 
     def close(self) -> None:
         self.consumer.close()
 
-    def _partitions(self) -> list[int]:
+    def _list_partitions(self) -> list[int]:
         try:
             topics = self.consumer.list_topics(self.name, timeout=TIMEOUT_S).topics
-        except KafkaException as problem:
-            raise Unreachable(f"Kafka is not responding: {problem.args[0].str()}") from None
+        except KafkaException as error:
+            raise Unreachable(f"Kafka is not responding: {error.args[0].str()}") from None
         topic = topics[self.name]
         if topic.error:
             raise NoSuchPlace(f"There is no topic {self.name}: {topic.error.str()}.")
         return sorted(topic.partitions)
 
-    def _bounds(self) -> dict[int, tuple[int, int]]:
+    def _fetch_bounds(self) -> dict[int, tuple[int, int]]:
         """Return the first offset of each partition, and the offset after its last."""
-        places = [TopicPartition(self.name, each) for each in self._partitions()]
+        partitions = [TopicPartition(self.name, partition) for partition in self._list_partitions()]
         try:
-            asked = {each.partition: self.consumer.get_watermark_offsets(each, timeout=TIMEOUT_S) for each in places}
-        except KafkaException as problem:
-            raise BrokerError(f"Kafka does not report the offsets of {self.name}: {problem}") from None
-        if missing := [str(each) for each, bounds in asked.items() if bounds is None]:
+            watermarks = {
+                topic_partition.partition: self.consumer.get_watermark_offsets(topic_partition, timeout=TIMEOUT_S)
+                for topic_partition in partitions
+            }
+        except KafkaException as error:
+            raise BrokerError(f"Kafka does not report the offsets of {self.name}: {error}") from None
+        if missing := [str(partition) for partition, bounds in watermarks.items() if bounds is None]:
             raise Unreachable(f"Kafka does not report the offsets of partition {', '.join(missing)}.")
-        return {each: bounds for each, bounds in asked.items() if bounds is not None}
+        return {partition: bounds for partition, bounds in watermarks.items() if bounds is not None}
 
-    def _oldest(self, lying: dict[int, int]) -> datetime | None:
+    def _fetch_oldest_time(self, first_offsets: dict[int, int]) -> datetime | None:
         """Return when the oldest message was written, which Kafka only reports with the first message of each
         partition.
         """
-        ends = {each: low + 1 for each, low in lying.items()}
-        first = self._read(lying, dict(ends), len(lying), ends)
-        return min((each.placed_at for each in first if each.placed_at), default=None)
+        ends = {partition: low + 1 for partition, low in first_offsets.items()}
+        first_messages = self._read(first_offsets, dict(ends), len(first_offsets), ends)
+        return min((message.placed_at for message in first_messages if message.placed_at), default=None)
 
-    def _read(self, start: dict[int, int], ends: dict[int, int], limit: int, new: dict[int, int]) -> list[Found]:
-        """Read up to `limit` messages from `start`, or until the messages from the `new` offsets on reach MAX_BYTES."""
+    def _read(
+        self, start: dict[int, int], ends: dict[int, int], limit: int, new_offsets: dict[int, int]
+    ) -> list[BrokerMessage]:
+        """Read up to `limit` messages from `start`, or until the messages from the `new_offsets` offsets on reach MAX_BYTES."""
         if not ends:
             return []
-        self.consumer.assign([TopicPartition(self.name, each, start[each] or OFFSET_BEGINNING) for each in ends])
-        found, size = list[Found](), 0
+        self.consumer.assign(
+            [TopicPartition(self.name, partition_id, start[partition_id] or OFFSET_BEGINNING) for partition_id in ends]
+        )
+        messages, size = list[BrokerMessage](), 0
         try:
             quiet_at = time.monotonic() + QUIET_S
-            while ends and len(found) < limit and time.monotonic() < quiet_at:
-                for message in self.consumer.consume(min(limit - len(found), 500), timeout=0.05):
+            while ends and len(messages) < limit and time.monotonic() < quiet_at:
+                for message in self.consumer.consume(min(limit - len(messages), 500), timeout=0.05):
                     if error := message.error():
                         if error.code() == KafkaError._PARTITION_EOF:
                             ends.pop(message.partition() or 0, None)
@@ -254,94 +283,105 @@ class Kafka(Log, Broker):
                         # itself.
                         continue
                     quiet_at = time.monotonic() + QUIET_S
-                    one = _found(message)
-                    partition = int(one.partition)
+                    broker_message = _convert_message(message)
+                    partition = int(broker_message.partition)
                     if partition in ends:
-                        found.append(one)
-                        size += len(one.body) if int(one.position) >= new[partition] else 0
-                        if int(one.position) + 1 >= ends[partition]:
+                        messages.append(broker_message)
+                        size += (
+                            len(broker_message.body) if int(broker_message.position) >= new_offsets[partition] else 0
+                        )
+                        if int(broker_message.position) + 1 >= ends[partition]:
                             ends.pop(partition)
                     if size >= MAX_BYTES:
-                        return found
+                        return messages
         finally:
             self.consumer.unassign()
-        return found
+        return messages
 
 
-def _ended(cursor: str) -> dict[int, Ended]:
+def _parse_cursor(cursor: str) -> dict[int, PartitionCursor]:
     """Parse a cursor. Cursors in an older format only contain offsets."""
-    told = json.loads(cursor or "{}").items()
-    return {int(each): Ended(*ended) if isinstance(ended, list) else Ended(ended) for each, ended in told}
+    entries = json.loads(cursor or "{}").items()
+    return {
+        int(partition): PartitionCursor(*position) if isinstance(position, list) else PartitionCursor(position)
+        for partition, position in entries
+    }
 
 
-def _cursor(ended: dict[int, Ended]) -> str:
-    return json.dumps({str(each): ended[each] for each in sorted(ended)})
+def _format_cursor(cursors: dict[int, PartitionCursor]) -> str:
+    return json.dumps({str(partition): cursors[partition] for partition in sorted(cursors)})
 
 
-def _told(error: Any, *, otherwise: Sent) -> Outcome:
+def _classify_error(error: Any, *, otherwise: SendStatus) -> SendOutcome:
     """Return what an error says about the message it was reported for."""
     if not isinstance(error, KafkaError):
-        return Outcome(otherwise, str(error))
-    known = Sent.UNFIT if error.code() in UNFIT else Sent.REFUSED if error.code() in REFUSALS else otherwise
-    return Outcome(known, error.str())
+        return SendOutcome(otherwise, str(error))
+    status = (
+        SendStatus.UNFIT
+        if error.code() in UNSENDABLE_ERRORS
+        else SendStatus.REFUSED
+        if error.code() in REFUSALS
+        else otherwise
+    )
+    return SendOutcome(status, error.str())
 
 
-def _fatal(raised: BaseException) -> Any:
+def _unwrap_fatal_error(error: BaseException) -> Any:
     """Return the error that the Kafka client reported before it stopped."""
-    said = raised if isinstance(raised, KafkaException) else raised.__cause__
-    return said.args[0] if isinstance(said, KafkaException) else raised
+    cause = error if isinstance(error, KafkaException) else error.__cause__
+    return cause.args[0] if isinstance(cause, KafkaException) else error
 
 
-def _reached(url: str) -> dict[str, Any]:
+def _build_connection_config(url: str) -> dict[str, Any]:
     """Return the client's connection settings."""
     scheme, _, rest = url.rpartition("://")
     login, _, hosts = rest.partition("?")[0].rstrip("/").rpartition("@")
     user, _, password = login.partition(":")
     protocol = f"{'sasl_' if login else ''}{'ssl' if scheme == 'kafkas' else 'plaintext'}"
-    told = {"bootstrap.servers": hosts, "security.protocol": protocol}
+    config = {"bootstrap.servers": hosts, "security.protocol": protocol}
     if login:
         mechanism = dict(parse_qsl(url.partition("?")[2])).get("sasl", "PLAIN")
-        told |= {"sasl.mechanism": mechanism, "sasl.username": unquote(user), "sasl.password": unquote(password)}
-    return told
+        config |= {"sasl.mechanism": mechanism, "sasl.username": unquote(user), "sasl.password": unquote(password)}
+    return config
 
 
-def _headers(message: Outgoing) -> Any:
+def _encode_headers(message: OutgoingMessage) -> Any:
     """Return the headers in Kafka's format. Kafka has no message ids, so the id is only in the headers."""
-    given = [(name, _header(value)) for name, value in message.headers if (name, value) != NOTHING]
-    named = bool(first(message.headers, *KNOWN_BY)) or not message.message_id
-    return given if named else [*given, (MESSAGE_ID, message.message_id.encode())]
+    headers = [(name, _encode_header(value)) for name, value in message.headers if (name, value) != TOMBSTONE]
+    has_id_header = bool(get_header(message.headers, *ID_HEADERS)) or not message.message_id
+    return headers if has_id_header else [*headers, (MESSAGE_ID, message.message_id.encode())]
 
 
-def _header(value: Value) -> bytes | None:
-    return value if isinstance(value, bytes | None) else text_of(value).encode()
+def _encode_header(value: Value) -> bytes | None:
+    return value if isinstance(value, bytes | None) else to_text(value).encode()
 
 
-def _headers_of(message: Message) -> Headers:
+def _read_headers(message: Message) -> Headers:
     """Return the headers of a message. The client decodes names as UTF-8 and fails on all headers if one isn't, which
     must not prevent the message from being collected.
     """
     try:
-        given: Any = GIVEN(message) or ()
+        raw_headers: Any = GET_HEADERS(message) or ()
     except (SystemError, UnicodeDecodeError):
         return ((KAFKA_UNREAD, "A header name is not UTF-8."),)
-    return tuple((name, value) for name, value in given)
+    return tuple((name, value) for name, value in raw_headers)
 
 
-def _found(message: Message) -> Found:
-    headers, body = _headers_of(message), message.value()
+def _convert_message(message: Message) -> BrokerMessage:
+    headers, body = _read_headers(message), message.value()
     kind, milliseconds = message.timestamp()
     # Producers may write any number as a timestamp, including microseconds.
-    is_moment = kind != TIMESTAMP_NOT_AVAILABLE and 0 <= milliseconds <= LATEST_MS
-    placed_at = datetime.fromtimestamp(milliseconds / 1000, UTC) if is_moment else None
+    has_timestamp = kind != TIMESTAMP_NOT_AVAILABLE and 0 <= milliseconds <= LATEST_MS
+    placed_at = datetime.fromtimestamp(milliseconds / 1000, UTC) if has_timestamp else None
     if body is None:
-        is_word_only = any(name == SHARE_GROUP for name, _ in headers)
-        headers = (*headers, (ELSEWHERE, NOT_COPIED) if is_word_only else NOTHING)
-    return Found(
+        is_notice_only = any(name == SHARE_GROUP for name, _ in headers)
+        headers = (*headers, (ELSEWHERE, NOT_COPIED) if is_notice_only else TOMBSTONE)
+    return BrokerMessage(
         position=str(message.offset()),
         body=body or b"",
         headers=headers,
         key=message.key(),
-        message_id=first(headers, *KNOWN_BY),
+        message_id=get_header(headers, *ID_HEADERS),
         placed_at=placed_at,
         partition=str(message.partition()),
     )

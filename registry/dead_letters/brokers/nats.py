@@ -20,34 +20,34 @@ from . import advisories
 from .base import (
     ATTEMPT,
     ELSEWHERE,
-    MADE_ANEW,
+    LOG_RECREATED,
     MAX_BYTES,
     Broker,
     BrokerError,
+    BrokerMessage,
     Depth,
-    Found,
     Headers,
-    Log,
-    Looked,
+    LogBroker,
     NoSuchPlace,
-    Outcome,
-    Outgoing,
+    OutgoingMessage,
+    PeekResult,
     Place,
-    Sent,
+    SendOutcome,
+    SendStatus,
     Unreachable,
     Value,
-    first,
-    text_of,
-    unwritable,
+    check_encodable,
+    get_header,
+    to_text,
 )
 
-Answer = TypeVar("Answer")
+Result = TypeVar("Answer")
 MESSAGE_ID = "Nats-Msg-Id"
-OURS = "nats:"
+REGISTRY_HEADER_PREFIX = "nats:"
 """The prefix of headers that the registry adds to a message it found. Clients can't send such names."""
 NAME = re.compile(r"[!#$%&'*+\-.^_`|~0-9A-Za-z]+")
 """Valid header names: tokens, as in HTTP."""
-COPY = (
+DUPLICATE_REASON = (
     "NATS discarded it as a duplicate of another message with the same id."
     " Send it again after the stream's duplicate window."
 )
@@ -58,11 +58,11 @@ MARKER = "Nats-Marker-Reason"
 """Only the markers that NATS leaves in place of deleted messages have this header."""
 
 
-class Unfit(BrokerError):
+class UnsendableError(BrokerError):
     """The server refuses the message because of its content."""
 
 
-KINDS: dict[int, type[BrokerError]] = {10054: Unfit, 10097: Unfit, 10158: Unreachable}
+ERROR_CLASSES: dict[int, type[BrokerError]] = {10054: UnsendableError, 10097: UnsendableError, 10158: Unreachable}
 """JetStream's error codes: the message or its headers are too large, and a duplicate is being stored at the moment."""
 
 
@@ -78,29 +78,29 @@ class State:
     """The creation time, which distinguishes the stream from others of the same name."""
 
 
-class Discreet(Client):
+class StrictTlsClient(Client):
     """A client that sends nothing to a server without TLS if the address requires TLS. The original client would."""
 
     async def reach(self, **options: Any) -> None:
         try:
             await self.connect(**options)
         except BaseException:
-            line: Any = self._transport
-            if line:
+            transport: Any = self._transport
+            if transport:
                 # Don't wait for the connection to close: with a half-finished TLS handshake, it never would.
-                line.close()
+                transport.close()
             raise
 
     def _connect_command(self) -> bytes:
-        is_asked = self._current_server and self._current_server.uri.scheme == "tls"
-        if is_asked and not self._server_info.get("tls_required"):
+        wants_tls = self._current_server and self._current_server.uri.scheme == "tls"
+        if wants_tls and not self._server_info.get("tls_required"):
             raise Unreachable(
                 "The NATS server does not use TLS there. No credentials were sent. Configure it to require TLS."
             )
         return super()._connect_command()
 
 
-class JetStream(Log, Broker):
+class JetStream(LogBroker, Broker):
     """A stream to read, by its name or its only subject, or a subject to send to.
 
     In the URL, `host` is the name in the server's certificate, and `domain` is the JetStream domain. The cursor is the
@@ -115,67 +115,70 @@ class JetStream(Log, Broker):
         self.loop = asyncio.new_event_loop()
         self.thread = threading.Thread(target=self.loop.run_forever, name="nats", daemon=True)
         self.thread.start()
-        self.client = Discreet()
+        self.client = StrictTlsClient()
         try:
-            self._wait(self.client.reach(**_options(place.url)))
+            self._wait(self.client.reach(**_build_options(place.url)))
         except BaseException:
             self._stop()
             raise
         self.stream = self.client.jetstream(timeout=TIMEOUT_S)
 
     def depth(self, *, reads: bool = False) -> Depth:
-        state = self._wait(self._state())
+        state = self._wait(self._fetch_state())
         return Depth(state.messages, state.first_at if state.messages else None)
 
-    def lag(self, group: str) -> int | None:
-        self._wait(self._state())  # reports a stream that doesn't exist
+    def measure_lag(self, group: str) -> int | None:
+        self._wait(self._fetch_state())  # reports a stream that doesn't exist
         try:
-            found = self._wait(self.stream.consumer_info(self.stream_name, group))
+            consumer = self._wait(self.stream.consumer_info(self.stream_name, group))
         except NoSuchPlace:
             return None
-        return (found.num_pending or 0) + (found.num_ack_pending or 0)
+        return (consumer.num_pending or 0) + (consumer.num_ack_pending or 0)
 
-    def look(self, cursor: str, limit: int) -> Looked:
+    def peek(self, cursor: str, limit: int) -> PeekResult:
         position, _, created = cursor.partition(" ")
-        after, state = int(position or 0), self._wait(self._state())
+        after, state = int(position or 0), self._wait(self._fetch_state())
         if after > state.last_seq or created not in ("", state.created):
-            return MADE_ANEW
-        found, seen = self._wait(self._messages(after, state.last_seq, limit))
+            return LOG_RECREATED
+        messages, last_read = self._wait(self._fetch_messages(after, state.last_seq, limit))
         skipped = bool(cursor) and state.first_seq > after + 1
-        after = max(seen, state.first_seq - 1)
-        return Looked(tuple(found), f"{after} {state.created}" if after else "", skipped)
+        after = max(last_read, state.first_seq - 1)
+        return PeekResult(tuple(messages), f"{after} {state.created}" if after else "", skipped)
 
-    def send(self, message: Outgoing) -> Outcome:
-        headers = _headers(message)
-        if why := unwritable(message) or _unfit(headers) or self._too_large(headers, message.body):
-            return Outcome(Sent.UNFIT, why)
+    def send(self, message: OutgoingMessage) -> SendOutcome:
+        headers = _build_headers(message)
+        if reason := check_encodable(message) or _check_headers(headers) or self._check_size(headers, message.body):
+            return SendOutcome(SendStatus.UNFIT, reason)
         subject = message.routing_key or self.name
         if {"*", ">"} & set(subject.split(".")):
-            return Outcome(Sent.UNFIT, f"Its subject is unknown, and {subject} has wildcards.")
+            return SendOutcome(SendStatus.UNFIT, f"Its subject is unknown, and {subject} has wildcards.")
         try:
-            answer = self._wait(self.stream.publish(subject, message.body, headers=_Lines(headers) or None))
-            if answer.duplicate and not self._is_there(answer, headers, message.body):
-                return Outcome(Sent.REFUSED, COPY)
-        except Unreachable as lost:
-            return Outcome(Sent.UNKNOWN, str(lost))
-        except Unfit as refused:
-            return Outcome(Sent.UNFIT, str(refused))
-        except BrokerError as refused:
-            return Outcome(Sent.REFUSED, str(refused))
-        return Outcome(Sent.CONFIRMED)
+            ack = self._wait(self.stream.publish(subject, message.body, headers=_MultiHeaders(headers) or None))
+            if ack.duplicate and not self._is_already_stored(ack, headers, message.body):
+                return SendOutcome(SendStatus.REFUSED, DUPLICATE_REASON)
+        except Unreachable as connection_error:
+            return SendOutcome(SendStatus.UNKNOWN, str(connection_error))
+        except UnsendableError as error:
+            return SendOutcome(SendStatus.UNFIT, str(error))
+        except BrokerError as error:
+            return SendOutcome(SendStatus.REFUSED, str(error))
+        return SendOutcome(SendStatus.CONFIRMED)
 
-    def _too_large(self, headers: Headers, body: bytes) -> str:
+    def _check_size(self, headers: Headers, body: bytes) -> str:
         """Explain why the message is too large, or return "". NATS closes the connection on larger messages, and the
         client only checks the body.
         """
-        size = len(body) + FRAME + sum(len(f"{name}: {text_of(value)}\r\n".encode()) for name, value in headers)
-        most = self.client.max_payload
-        return f"With its headers it has {size:,} bytes, but NATS accepts {most:,}." if size > most else ""
+        size = len(body) + FRAME + sum(len(f"{name}: {to_text(value)}\r\n".encode()) for name, value in headers)
+        max_size = self.client.max_payload
+        return f"With its headers it has {size:,} bytes, but NATS accepts {max_size:,}." if size > max_size else ""
 
-    def _is_there(self, answer: Any, headers: Headers, body: bytes) -> bool:
+    def _is_already_stored(self, ack: Any, headers: Headers, body: bytes) -> bool:
         """Whether the message that NATS already has under this id is an earlier attempt at the same dead letter."""
-        there = _found(self._wait(self._asked("MSG.GET", answer.stream, seq=answer.seq))["message"])
-        return (there.body, _lasting(there.headers)) == (body, _lasting(headers))
+        stored_message = _convert_message(self._wait(self._call_api("MSG.GET", ack.stream, seq=ack.seq))["message"])
+        return (stored_message.body, _filter_stable_headers(stored_message.headers)) == (
+            body,
+            _filter_stable_headers(headers),
+        )
 
     def close(self) -> None:
         with suppress(BrokerError):
@@ -187,169 +190,169 @@ class JetStream(Log, Broker):
         self.thread.join(TIMEOUT_S)
         self.loop.close()
 
-    def _wait(self, asked: Coroutine[Any, Any, Answer]) -> Answer:
-        answer = asyncio.run_coroutine_threadsafe(asked, self.loop)
+    def _wait(self, coroutine: Coroutine[Any, Any, Result]) -> Result:
+        future = asyncio.run_coroutine_threadsafe(coroutine, self.loop)
         try:
-            return answer.result(TIMEOUT_S * 2)
+            return future.result(TIMEOUT_S * 2)
         except (NotFoundError, NoStreamResponseError, NoRespondersError, BadSubjectError):
             raise NoSuchPlace(f"There is no stream of {self.name}.") from None
-        except APIError as refused:
-            kind = KINDS.get(refused.err_code or 0, BrokerError)
-            raise kind(f"NATS, {self.name}: {refused.description or refused}") from None
-        except (Error, OSError, TimeoutError) as problem:
-            answer.cancel()
+        except APIError as api_error:
+            error_class = ERROR_CLASSES.get(api_error.err_code or 0, BrokerError)
+            raise error_class(f"NATS, {self.name}: {api_error.description or api_error}") from None
+        except (Error, OSError, TimeoutError) as error:
+            future.cancel()
             # NATS doesn't answer a request that isn't permitted. It reports that separately.
             if "permissions violation" in str(self.client.last_error).lower():
                 raise Unreachable(f"The registry's NATS user lacks a permission: {self.client.last_error}") from None
-            raise Unreachable(f"NATS is not responding: {problem or type(problem).__name__}") from None
+            raise Unreachable(f"NATS is not responding: {error or type(error).__name__}") from None
 
-    async def _asked(self, what: str, stream: str, **words: Any) -> Any:
+    async def _call_api(self, what: str, stream: str, **words: Any) -> Any:
         """Call the JetStream API directly.
 
         The client's own methods omit the age of the first message, and parse headers like those of an e-mail.
         """
-        asked = json.dumps(words).encode() if words else b""
+        request_body = json.dumps(words).encode() if words else b""
         subject = f"{self.api}.STREAM.{what}.{stream}".removesuffix(".")
-        answer = await self.client.request(subject, asked, timeout=TIMEOUT_S)
-        told = json.loads(answer.data)
-        if problem := told.get("error"):
-            APIError.from_error(problem)
-        return told
+        response = await self.client.request(subject, request_body, timeout=TIMEOUT_S)
+        reply = json.loads(response.data)
+        if error := reply.get("error"):
+            APIError.from_error(error)
+        return reply
 
-    async def _state(self) -> State:
+    async def _fetch_state(self) -> State:
         # The name of a stream has no dots, so a name with one is a subject.
-        told = await (self._stream_of_subject() if "." in self.name else self._asked("INFO", self.name))
-        self.stream_name = told["config"]["name"]
-        state = told["state"]
+        stream_info = await (self._find_stream_by_subject() if "." in self.name else self._call_api("INFO", self.name))
+        self.stream_name = stream_info["config"]["name"]
+        state = stream_info["state"]
         first_at = datetime.fromisoformat(state["first_ts"])
-        return State(state["messages"], state["first_seq"], state["last_seq"], first_at, told["created"])
+        return State(state["messages"], state["first_seq"], state["last_seq"], first_at, stream_info["created"])
 
-    async def _stream_of_subject(self) -> Any:
-        names = (await self._asked("NAMES", "", subject=self.name))["streams"]
+    async def _find_stream_by_subject(self) -> Any:
+        names = (await self._call_api("NAMES", "", subject=self.name))["streams"]
         if not names:
             raise NoSuchPlace(f"There is no stream of {self.name}.")
-        told = await self._asked("INFO", names[0])
-        if told["config"].get("subjects") != [self.name]:
+        stream_info = await self._call_api("INFO", names[0])
+        if stream_info["config"].get("subjects") != [self.name]:
             raise NoSuchPlace(f"The stream {names[0]} has other subjects too. Give {self.name} a stream of its own.")
-        return told
+        return stream_info
 
-    async def _messages(self, after: int, last: int, limit: int) -> tuple[list[Found], int]:
+    async def _fetch_messages(self, after: int, last: int, limit: int) -> tuple[list[BrokerMessage], int]:
         """Return the messages after a sequence number, and the last sequence number read."""
-        found: list[Found] = []
+        messages: list[BrokerMessage] = []
         size = 0
-        while after < last and len(found) < limit and size < MAX_BYTES:
-            message = await self._message(self.stream_name, after + 1, next_by_subj=">")
+        while after < last and len(messages) < limit and size < MAX_BYTES:
+            message = await self._fetch_message(self.stream_name, after + 1, next_by_subj=">")
             if message is None:
                 break
             after = int(message.position)
             if not _is_marker(message):
-                found.append(await self._meant(message))
-                size += len(found[-1].body)
-        return found, after
+                messages.append(await self._resolve_advisory(message))
+                size += len(messages[-1].body)
+        return messages, after
 
-    async def _message(self, stream: str, sequence: int, **words: Any) -> Found | None:
+    async def _fetch_message(self, stream: str, sequence: int, **params: Any) -> BrokerMessage | None:
         """Return the message with this sequence number, or with `next_by_subj` the first one from there on, as some may
         be deleted.
         """
         try:
-            told = await self._asked("MSG.GET", stream, seq=sequence, **words)
+            reply = await self._call_api("MSG.GET", stream, seq=sequence, **params)
         except NotFoundError:
             return None
-        return _found(told["message"])
+        return _convert_message(reply["message"])
 
-    async def _meant(self, message: Found) -> Found:
+    async def _resolve_advisory(self, message: BrokerMessage) -> BrokerMessage:
         """Return the original message if this one is an advisory about it."""
-        advisory = advisories.read(message.body, first(message.headers, f"{OURS}subject"))
+        advisory = advisories.parse(message.body, get_header(message.headers, f"{REGISTRY_HEADER_PREFIX}subject"))
         if advisory is None:
             return message
         try:
-            original = await self._message(advisory.stream, advisory.sequence)
+            original = await self._fetch_message(advisory.stream, advisory.sequence)
         except APIError:
             original = None
         if original is None:
-            return replace(message, headers=(*message.headers, *advisory.headers, (ELSEWHERE, advisories.GONE)))
+            return replace(message, headers=(*message.headers, *advisory.headers, (ELSEWHERE, advisories.REMOVED_NOTE)))
         return replace(original, position=message.position, headers=(*original.headers, *advisory.headers))
 
 
-class _Lines(dict[str, str]):
+class _MultiHeaders(dict[str, str]):
     """Headers for the client, which writes the pairs of `items`. Names may be repeated."""
 
     def __init__(self, headers: Headers) -> None:
-        self.lines = [(name, text_of(value)) for name, value in headers]
+        self.lines = [(name, to_text(value)) for name, value in headers]
         super().__init__(self.lines)
 
     def items(self) -> Any:
         return self.lines
 
 
-def _headers(message: Outgoing) -> Headers:
+def _build_headers(message: OutgoingMessage) -> Headers:
     """Return the headers to send, with the message's id in place of its original one."""
-    given = tuple(each for each in message.headers if not each[0].startswith(OURS))
+    headers = tuple(header for header in message.headers if not header[0].startswith(REGISTRY_HEADER_PREFIX))
     if not message.message_id:
-        return given
-    return (*(each for each in given if each[0] != MESSAGE_ID), (MESSAGE_ID, message.message_id))
+        return headers
+    return (*(header for header in headers if header[0] != MESSAGE_ID), (MESSAGE_ID, message.message_id))
 
 
-def _options(url: str) -> Any:
+def _build_options(url: str) -> Any:
     """Return the client's connection options: the server's address, and its host name if the address is an IP."""
     parts = urlsplit(url)
-    once = {"allow_reconnect": False, "max_reconnect_attempts": 1, "reconnect_time_wait": 0.05}
+    no_reconnect = {"allow_reconnect": False, "max_reconnect_attempts": 1, "reconnect_time_wait": 0.05}
     return {
         "servers": urlunsplit((*parts[:2], "", "", "")),
         "tls_hostname": dict(parse_qsl(parts.query)).get("host"),
         "connect_timeout": TIMEOUT_S,
         "error_cb": _ignore,
-        **once,
+        **no_reconnect,
     }
 
 
-def _unfit(headers: Headers) -> str:
+def _check_headers(headers: Headers) -> str:
     """Name the header that NATS can't carry unchanged, or return "". The client refuses some headers and changes
     others.
     """
     for name, value in headers:
         if not NAME.fullmatch(name):
             return f"NATS cannot carry a header called {name!r}."
-        if NEWLINES & set(text_of(value)):
+        if NEWLINES & set(to_text(value)):
             return f"NATS cannot carry line breaks in its header {name}."
-        if isinstance(value, bytes) and isinstance(_text(value), bytes):
+        if isinstance(value, bytes) and isinstance(_decode_if_utf8(value), bytes):
             return f"Its header {name} is not UTF-8, and the client of NATS writes nothing else."
     return ""
 
 
-def _lasting(headers: Headers) -> list[tuple[str, str]]:
+def _filter_stable_headers(headers: Headers) -> list[tuple[str, str]]:
     """Return the headers that are the same in each attempt to send a message."""
-    ours = (ATTEMPT, f"{OURS}subject")
-    return [(name, text_of(value).strip()) for name, value in headers if name not in ours]
+    varying_names = (ATTEMPT, f"{REGISTRY_HEADER_PREFIX}subject")
+    return [(name, to_text(value).strip()) for name, value in headers if name not in varying_names]
 
 
-async def _ignore(problem: Exception) -> None:
+async def _ignore(error: Exception) -> None:
     """Ignore errors reported in the background: the call that fails raises them too."""
 
 
-def _is_marker(message: Found) -> bool:
-    return not message.body and bool(first(message.headers, MARKER))
+def _is_marker(message: BrokerMessage) -> bool:
+    return not message.body and bool(get_header(message.headers, MARKER))
 
 
-def _found(message: dict[str, Any]) -> Found:
+def _convert_message(message: dict[str, Any]) -> BrokerMessage:
     """Convert a message from the server's JSON."""
-    headers = _lines(base64.b64decode(message.get("hdrs") or b""))
-    return Found(
+    headers = _parse_headers(base64.b64decode(message.get("hdrs") or b""))
+    return BrokerMessage(
         position=str(message["seq"]),
         body=base64.b64decode(message.get("data") or b""),
-        headers=(*headers, (f"{OURS}subject", message["subject"])),
-        message_id=first(headers, MESSAGE_ID),
+        headers=(*headers, (f"{REGISTRY_HEADER_PREFIX}subject", message["subject"])),
+        message_id=get_header(headers, MESSAGE_ID),
         placed_at=datetime.fromisoformat(message["time"]),
     )
 
 
-def _lines(block: bytes) -> Headers:
+def _parse_headers(block: bytes) -> Headers:
     """Parse headers line by line, after the protocol's line. There are no continuation lines and no encoded words."""
-    lines = (each.partition(b":") for each in block.split(b"\r\n")[1:] if each)
-    return tuple((name.decode(errors="replace"), _text(value.lstrip(b" \t"))) for name, _, value in lines)
+    lines = (line.partition(b":") for line in block.split(b"\r\n")[1:] if line)
+    return tuple((name.decode(errors="replace"), _decode_if_utf8(value.lstrip(b" \t"))) for name, _, value in lines)
 
 
-def _text(value: bytes) -> Value:
+def _decode_if_utf8(value: bytes) -> Value:
     """Return the value as text, or as bytes if it isn't UTF-8."""
     try:
         return value.decode()

@@ -14,27 +14,27 @@ from redis.retry import Retry
 from registry.dead_letters import exact_json
 
 from .base import (
-    MADE_ANEW,
+    LOG_RECREATED,
     MAX_BYTES,
     MESSAGE_ID,
     REDIS_FIELDS,
     REGISTRY_PREFIX,
     Broker,
     BrokerError,
+    BrokerMessage,
     Depth,
-    Found,
-    Log,
-    Looked,
+    LogBroker,
     NoSuchPlace,
-    Outcome,
-    Outgoing,
+    OutgoingMessage,
+    PeekResult,
     Place,
-    Sent,
+    SendOutcome,
+    SendStatus,
     Unreachable,
     Value,
-    first,
-    text_of,
-    unwritable,
+    check_encodable,
+    get_header,
+    to_text,
 )
 
 BODY = "body"
@@ -43,16 +43,16 @@ ALL_FIELDS = "*"
 RAW_NAME = "redis:name:"
 """The prefix of headers that hold the bytes of a field name that isn't UTF-8."""
 Fields = list[tuple[bytes, bytes]]
-AT_ONCE = 50
+MAX_BATCH = 50
 """The maximum number of entries per request, because their size is unknown until they arrive."""
 TIMEOUT_S = 10
 
 
-class Elsewhere(BrokerError):
+class WrongNodeError(BrokerError):
     """The stream is on another node of the cluster."""
 
 
-class RedisStreams(Log, Broker):
+class RedisStreams(LogBroker, Broker):
     """A Redis stream. Its kind names the field that holds the body; the other fields are headers.
 
     The cursor is the id and the trace of the last entry seen. The trace shows whether the stream was replaced.
@@ -62,111 +62,123 @@ class RedisStreams(Log, Broker):
         self.name = place.name
         self.field = place.kind or BODY
         # By default, the client repeats a command whose answer was lost, which could add the entry twice.
-        never = Retry(NoBackoff(), 0)
+        no_retry = Retry(NoBackoff(), 0)
         # By default, the client follows a server's notice to move to another host, which was not checked, and logs in
         # there.
-        stays = MaintNotificationsConfig(enabled=False)
+        no_redirects = MaintNotificationsConfig(enabled=False)
         self.redis = redis.Redis.from_url(
             place.url,
-            retry=never,
+            retry=no_retry,
             socket_timeout=TIMEOUT_S,
             socket_connect_timeout=TIMEOUT_S,
-            maint_notifications_config=stays,
+            maint_notifications_config=no_redirects,
         )
         # By default, the client returns an entry as a dictionary, which loses repeated fields.
         self.redis.set_response_callback("XRANGE", lambda entries, **_: entries)
-        self._ask(self.redis.ping)
+        self._call(self.redis.ping)
 
     def depth(self, *, reads: bool = False) -> Depth:
-        info = self._info()
+        info = self._fetch_info()
         # XINFO returns two whole entries. Only the id of the first is needed, which contains its time.
         oldest = info["first-entry"]
-        return Depth(info["length"], _moment(oldest[0]) if oldest else None)
+        return Depth(info["length"], _parse_position_time(oldest[0]) if oldest else None)
 
-    def lag(self, group: str) -> int | None:
-        self._info()  # reports a stream that doesn't exist
-        groups = {text_of(each["name"]): each for each in self._ask(self.redis.xinfo_groups, self.name)}
-        found = groups.get(group)
+    def measure_lag(self, group: str) -> int | None:
+        self._fetch_info()  # reports a stream that doesn't exist
+        groups = {to_text(info["name"]): info for info in self._call(self.redis.xinfo_groups, self.name)}
+        group_info = groups.get(group)
         # Redis doesn't know the number if entries were deleted.
-        return None if found is None or found.get("lag") is None else found["lag"] + found["pending"]
+        return (
+            None if group_info is None or group_info.get("lag") is None else group_info["lag"] + group_info["pending"]
+        )
 
-    def look(self, cursor: str, limit: int) -> Looked:
+    def peek(self, cursor: str, limit: int) -> PeekResult:
         after, _, trace = cursor.partition(" ")
-        seen = self._range(after, after, 1) if after else []
-        if after and not seen and _order(after) > _order(self._info()["last-generated-id"]):
-            return MADE_ANEW
-        if seen and trace not in ("", seen[0].trace):
-            return MADE_ANEW
-        found = self._after(after, limit)
+        cursor_entries = self._read_range(after, after, 1) if after else []
+        if (
+            after
+            and not cursor_entries
+            and _parse_position(after) > _parse_position(self._fetch_info()["last-generated-id"])
+        ):
+            return LOG_RECREATED
+        if cursor_entries and trace not in ("", cursor_entries[0].trace):
+            return LOG_RECREATED
+        messages = self._read_after(after, limit)
         # A stream is trimmed from its oldest entry on: if the last entry seen is still there, no later one is missing.
-        last = (*seen, *found)[-1:]
-        told = f"{last[0].position} {last[0].trace}" if last else cursor
-        return Looked(tuple(found), told, bool(after) and not seen)
+        last = (*cursor_entries, *messages)[-1:]
+        next_cursor = f"{last[0].position} {last[0].trace}" if last else cursor
+        return PeekResult(tuple(messages), next_cursor, bool(after) and not cursor_entries)
 
-    def _after(self, last: str, limit: int) -> list[Found]:
+    def _read_after(self, last: str, limit: int) -> list[BrokerMessage]:
         """Return up to `limit` entries, or MAX_BYTES. The first request reads one entry, and its size limits the next
         request.
         """
-        found: list[Found] = []
+        messages: list[BrokerMessage] = []
         size, largest, count = 0, 1, 1
-        while size < MAX_BYTES and len(found) < limit:
-            count = min(count, limit - len(found), (MAX_BYTES - size) // largest + 1)
-            some = self._range(f"({last}" if last else "-", "+", count)
-            for each in some:
+        while size < MAX_BYTES and len(messages) < limit:
+            count = min(count, limit - len(messages), (MAX_BYTES - size) // largest + 1)
+            batch = self._read_range(f"({last}" if last else "-", "+", count)
+            for message in batch:
                 if size < MAX_BYTES:
-                    found.append(each)
-                    size += len(each.body)
-            if len(some) < count:
+                    messages.append(message)
+                    size += len(message.body)
+            if len(batch) < count:
                 break
-            last, largest = found[-1].position, max(largest, *(len(each.body) for each in some))
-            count = min(count * 2, AT_ONCE)
-        return found
+            last, largest = messages[-1].position, max(largest, *(len(message.body) for message in batch))
+            count = min(count * 2, MAX_BATCH)
+        return messages
 
-    def _range(self, least: str, last: str, limit: int) -> list[Found]:
-        entries = self._ask(self.redis.xrange, self.name, min=least, max=last, count=limit)
+    def _read_range(self, start: str, end: str, limit: int) -> list[BrokerMessage]:
+        entries = self._call(self.redis.xrange, self.name, min=start, max=end, count=limit)
         return [self._read_entry(position.decode(), words) for position, words in entries if words]
 
-    def send(self, message: Outgoing) -> Outcome:
-        if why := unwritable(message):
-            return Outcome(Sent.UNFIT, why)
+    def send(self, message: OutgoingMessage) -> SendOutcome:
+        if reason := check_encodable(message):
+            return SendOutcome(SendStatus.UNFIT, reason)
         fields = self._build_fields(message)
         if self.field in dict(message.headers) and sum(name == self.field.encode() for name, _ in fields) > 1:
-            return Outcome(Sent.UNFIT, f"A header is called {self.field}, as the field of {self.name} for the body is.")
+            return SendOutcome(
+                SendStatus.UNFIT, f"A header is called {self.field}, as the field of {self.name} for the body is."
+            )
         if not fields:
-            return Outcome(Sent.UNFIT, f"{self.name} needs a JSON object, and this body is not one.")
-        self._ask(self.redis.ping)
+            return SendOutcome(SendStatus.UNFIT, f"{self.name} needs a JSON object, and this body is not one.")
+        self._call(self.redis.ping)
         try:
-            placed = self.redis.execute_command("XADD", self.name, "NOMKSTREAM", "*", *chain(*fields))  # type: ignore[no-untyped-call]
-        except redis.ResponseError as refused:
-            return Outcome(Sent.REFUSED, _said(refused))
-        except redis.RedisError as lost:
-            return Outcome(Sent.UNKNOWN, str(lost))
-        return Outcome(Sent.CONFIRMED) if placed else Outcome(Sent.REFUSED, f"There is no stream {self.name}.")
+            entry_id = self.redis.execute_command("XADD", self.name, "NOMKSTREAM", "*", *chain(*fields))  # type: ignore[no-untyped-call]
+        except redis.ResponseError as error:
+            return SendOutcome(SendStatus.REFUSED, _describe_error(error))
+        except redis.RedisError as connection_error:
+            return SendOutcome(SendStatus.UNKNOWN, str(connection_error))
+        return (
+            SendOutcome(SendStatus.CONFIRMED)
+            if entry_id
+            else SendOutcome(SendStatus.REFUSED, f"There is no stream {self.name}.")
+        )
 
     def close(self) -> None:
         self.redis.close()
 
-    def _info(self) -> dict[str, Any]:
+    def _fetch_info(self) -> dict[str, Any]:
         try:
-            info: dict[str, Any] = self._ask(self.redis.xinfo_stream, self.name)
-        except (Unreachable, Elsewhere):
+            info: dict[str, Any] = self._call(self.redis.xinfo_stream, self.name)
+        except (Unreachable, WrongNodeError):
             raise
-        except BrokerError as refused:
-            raise NoSuchPlace(f"There is no stream {self.name}: {refused}.") from None
+        except BrokerError as error:
+            raise NoSuchPlace(f"There is no stream {self.name}: {error}.") from None
         return info
 
     @staticmethod
-    def _ask(command: Any, *words: Any, **more: Any) -> Any:
+    def _call(command: Any, *args: Any, **kwargs: Any) -> Any:
         try:
-            return command(*words, **more)
-        except (redis.ConnectionError, redis.TimeoutError) as problem:
-            raise Unreachable(f"Redis is not responding: {problem}") from None
-        except MovedError as refused:
-            raise Elsewhere(_said(refused)) from None
-        except redis.RedisError as refused:
-            raise BrokerError(str(refused)) from None
+            return command(*args, **kwargs)
+        except (redis.ConnectionError, redis.TimeoutError) as connection_error:
+            raise Unreachable(f"Redis is not responding: {connection_error}") from None
+        except MovedError as error:
+            raise WrongNodeError(_describe_error(error)) from None
+        except redis.RedisError as error:
+            raise BrokerError(str(error)) from None
 
-    def _read_entry(self, position: str, words: list[bytes]) -> Found:
+    def _read_entry(self, position: str, words: list[bytes]) -> BrokerMessage:
         fields = list(zip(words[::2], words[1::2], strict=True))
         body = dict(fields).get(self.field.encode())
         if body is not None:
@@ -175,12 +187,17 @@ class RedisStreams(Log, Broker):
         elif self.field == ALL_FIELDS:
             body, headers = _write_members(fields), []
         else:
-            ours = [field for field in fields if field[0].startswith(REGISTRY_PREFIX.encode())]
-            body = _write_members([field for field in fields if field not in ours])
-            headers = [*_read_headers(ours), (REDIS_FIELDS, f"It has no field {self.field}. The body is all fields.")]
-        return Found(position, body, tuple(headers), None, first(tuple(headers), MESSAGE_ID), _moment(position))
+            registry_fields = [field for field in fields if field[0].startswith(REGISTRY_PREFIX.encode())]
+            body = _write_members([field for field in fields if field not in registry_fields])
+            headers = [
+                *_read_headers(registry_fields),
+                (REDIS_FIELDS, f"It has no field {self.field}. The body is all fields."),
+            ]
+        return BrokerMessage(
+            position, body, tuple(headers), None, get_header(tuple(headers), MESSAGE_ID), _parse_position_time(position)
+        )
 
-    def _build_fields(self, message: Outgoing) -> Fields:
+    def _build_fields(self, message: OutgoingMessage) -> Fields:
         if self.field == ALL_FIELDS:
             return _read_members(message.body)
         by_name = dict(message.headers)
@@ -192,7 +209,7 @@ class RedisStreams(Log, Broker):
         if REDIS_FIELDS in by_name:
             members = _read_members(message.body)
             return [*members, *fields] if members else []
-        if message.message_id and not first(message.headers, MESSAGE_ID):
+        if message.message_id and not get_header(message.headers, MESSAGE_ID):
             fields.append((MESSAGE_ID.encode(), message.message_id.encode()))
         return [(self.field.encode(), message.body), *fields]
 
@@ -208,15 +225,13 @@ def _read_headers(fields: Fields) -> list[tuple[str, Value]]:
 
 
 def _encode(value: Value) -> bytes:
-    return value if isinstance(value, bytes) else text_of(value).encode()
+    return value if isinstance(value, bytes) else to_text(value).encode()
 
 
-def _said(refused: redis.ResponseError) -> str:
-    if not isinstance(refused, MovedError):
-        return str(refused)
-    return (
-        f"It is on another node of the cluster. Use that node as the broker's address: {refused.host}:{refused.port}."
-    )
+def _describe_error(error: redis.ResponseError) -> str:
+    if not isinstance(error, MovedError):
+        return str(error)
+    return f"It is on another node of the cluster. Use that node as the broker's address: {error.host}:{error.port}."
 
 
 def _write_members(fields: Fields) -> bytes:
@@ -242,11 +257,11 @@ def _encode_escapes(text: str) -> bytes:
     return text.encode(errors="surrogateescape")
 
 
-def _order(position: bytes | str) -> tuple[int, int]:
-    moment, _, number = (position.decode() if isinstance(position, bytes) else position).partition("-")
-    return int(moment), int(number or 0)
+def _parse_position(position: bytes | str) -> tuple[int, int]:
+    milliseconds, _, number = (position.decode() if isinstance(position, bytes) else position).partition("-")
+    return int(milliseconds), int(number or 0)
 
 
-def _moment(position: bytes | str) -> datetime:
-    milliseconds, _ = _order(position)
+def _parse_position_time(position: bytes | str) -> datetime:
+    milliseconds, _ = _parse_position(position)
     return datetime.fromtimestamp(min(milliseconds, 253_402_300_799_999) / 1000, UTC)

@@ -23,43 +23,43 @@ from .base import (
     SQS_TRACE,
     Broker,
     BrokerError,
+    BrokerMessage,
     Depth,
-    Found,
     Headers,
-    Looked,
+    MessageBatch,
     Mode,
     NoSuchPlace,
-    NotPossible,
-    Outcome,
-    Outgoing,
+    OutgoingMessage,
+    PeekResult,
     Place,
-    Sent,
-    Taken,
+    SendOutcome,
+    SendStatus,
     Unreachable,
+    UnsupportedOperation,
     Value,
-    first,
-    text_of,
-    unwritable,
+    check_encodable,
+    get_header,
+    to_text,
 )
 
-CUSTODY_S = 120
+LEASE_S = 120
 """How many seconds the messages stay invisible to other consumers. If committing took longer, another consumer could
 receive them too.
 """
 SYSTEM, TYPE = SQS_PREFIXES
-PLAIN = frozenset({"", "String", "Binary"})
-AT_ONCE = 10
-KNOWN_BY = ("ce_id", "ce-id", "cloudevents:id", "cloudevents_id", MESSAGE_ID)
+DEFAULT_TYPES = frozenset({"", "String", "Binary"})
+MAX_BATCH = 10
+ID_HEADERS = ("ce_id", "ce-id", "cloudevents:id", "cloudevents_id", MESSAGE_ID)
 """Headers that may contain the id by which consumers recognize a message: SQS assigns a new id at each send."""
 NAME = re.compile(r"(?!aws\.|amazon\.)[a-z0-9_.-]{1,256}", re.IGNORECASE | re.ASCII)
 """Valid header names."""
-UNFIT = re.compile("[^\t\n\r -\ud7ff\ue000-\ufffd\U00010000-\U0010ffff]")
+UNSENDABLE_CHARACTERS = re.compile("[^\t\n\r -\ud7ff\ue000-\ufffd\U00010000-\U0010ffff]")
 """Characters that a body can't contain, because XML can't represent them."""
 TIMEOUT_S = 10
-LOOKED_FOR_S = 1
+POLL_WAIT_S = 1
 """How many seconds SQS searches all of its servers. With 0 it only asks some of them, and may miss messages."""
 GROUP = re.compile(r"[!-~]{1,128}", re.ASCII)
-UNFIT_CODES = frozenset({"InvalidMessageContents", "InvalidParameterValue"})
+UNSENDABLE_CODES = frozenset({"InvalidMessageContents", "InvalidParameterValue"})
 NO_QUEUE = frozenset({"AWS.SimpleQueueService.NonExistentQueue", "QueueDoesNotExist"})
 
 
@@ -76,8 +76,8 @@ class SQS(Broker):
             raise Unreachable(
                 "SQS needs an access key and its secret. Store them as key:secret where the credentials setting points."
             )
-        asked = parse_qs(parts.query)
-        care = Config(
+        query = parse_qs(parts.query)
+        config = Config(
             # The client would repeat a request whose answer was lost, which could send the message twice.
             retries={"total_max_attempts": 1},
             connect_timeout=TIMEOUT_S,
@@ -89,123 +89,133 @@ class SQS(Broker):
         self.client: Any = boto3.client(
             "sqs",
             endpoint_url=urlunsplit((parts.scheme, parts.netloc.rpartition("@")[2], parts.path, "", "")),
-            region_name=asked.get("region", ["us-east-1"])[0],
+            region_name=query.get("region", ["us-east-1"])[0],
             aws_access_key_id=unquote(parts.username),
             aws_secret_access_key=unquote(parts.password),
-            config=care,
+            config=config,
         )
         self.name = place.name
-        self.queue: str = self._ask("get_queue_url", QueueName=place.name)["QueueUrl"]
+        self.queue: str = self._call("get_queue_url", QueueName=place.name)["QueueUrl"]
 
     def depth(self, *, reads: bool = False) -> Depth:
-        wanted = "ApproximateNumberOfMessages"
-        answer = self._ask("get_queue_attributes", QueueUrl=self.queue, AttributeNames=[wanted])
-        return Depth(int(answer["Attributes"][wanted]))
+        attribute = "ApproximateNumberOfMessages"
+        response = self._call("get_queue_attributes", QueueUrl=self.queue, AttributeNames=[attribute])
+        return Depth(int(response["Attributes"][attribute]))
 
-    def look(self, cursor: str, limit: int) -> Looked:
-        raise NotPossible("SQS counts every read as a receive. Messages are consumed, or not read.")
+    def peek(self, cursor: str, limit: int) -> PeekResult:
+        raise UnsupportedOperation("SQS counts every read as a receive. Messages are consumed, or not read.")
 
-    def take(self, limit: int, *, once_alone: Callable[[], None] | None = None) -> AbstractContextManager[Taken]:
+    def take(
+        self, limit: int, *, on_exclusive: Callable[[], None] | None = None
+    ) -> AbstractContextManager[MessageBatch]:
         return self._take(limit)
 
     @contextmanager
-    def _take(self, limit: int) -> Iterator[Taken]:
-        custody = _Custody(self)
+    def _take(self, limit: int) -> Iterator[MessageBatch]:
+        lease = _Lease(self)
         try:
-            self._fill(custody, limit)
-            yield custody
+            self._fill(lease, limit)
+            yield lease
         finally:
-            custody.give_back()
+            lease.give_back()
 
-    def send(self, message: Outgoing) -> Outcome:
+    def send(self, message: OutgoingMessage) -> SendOutcome:
         try:
             body = message.body.decode()
         except UnicodeDecodeError:
-            return Outcome(Sent.UNFIT, "SQS carries text, and this body is not UTF-8.")
-        details = _details(message, self.queue)
-        if why := unwritable(message) or _unfit(body, details["MessageAttributes"]):
-            return Outcome(Sent.UNFIT, why)
+            return SendOutcome(SendStatus.UNFIT, "SQS carries text, and this body is not UTF-8.")
+        details = _build_send_params(message, self.queue)
+        if reason := check_encodable(message) or _check_sendable(body, details["MessageAttributes"]):
+            return SendOutcome(SendStatus.UNFIT, reason)
         try:
             self.client.send_message(QueueUrl=self.queue, MessageBody=body, **details)
-        except ClientError as refused:
-            return Outcome(_known(refused), refused.response["Error"].get("Message", str(refused)))
-        except ParamValidationError as refused:
-            return Outcome(Sent.UNFIT, str(refused))
-        except BotoCoreError as lost:
-            return Outcome(Sent.UNKNOWN, str(lost))
-        return Outcome(Sent.CONFIRMED)
+        except ClientError as error:
+            return SendOutcome(_classify_error(error), error.response["Error"].get("Message", str(error)))
+        except ParamValidationError as error:
+            return SendOutcome(SendStatus.UNFIT, str(error))
+        except BotoCoreError as connection_error:
+            return SendOutcome(SendStatus.UNKNOWN, str(connection_error))
+        return SendOutcome(SendStatus.CONFIRMED)
 
     def close(self) -> None:
         self.client.close()
 
-    def _ask(self, name: str, **words: Any) -> Any:
+    def _call(self, name: str, **params: Any) -> Any:
         try:
-            return getattr(self.client, name)(**words)
-        except ClientError as refused:
-            error = refused.response["Error"]
-            kind = NoSuchPlace if error.get("Code") in NO_QUEUE else BrokerError
-            raise kind(f"SQS, {self.name}: {error.get('Message', error.get('Code'))}") from None
-        except BotoCoreError as problem:
-            raise Unreachable(f"SQS is not responding: {problem}") from None
+            return getattr(self.client, name)(**params)
+        except ClientError as client_error:
+            error = client_error.response["Error"]
+            error_class = NoSuchPlace if error.get("Code") in NO_QUEUE else BrokerError
+            raise error_class(f"SQS, {self.name}: {error.get('Message', error.get('Code'))}") from None
+        except BotoCoreError as connection_error:
+            raise Unreachable(f"SQS is not responding: {connection_error}") from None
 
-    def _fill(self, custody: "_Custody", limit: int) -> None:
-        while len(custody.handles) < limit and sum(len(each.body) for each in custody.messages) < MAX_BYTES:
-            answer = self._ask(
+    def _fill(self, lease: "_Lease", limit: int) -> None:
+        while len(lease.handles) < limit and sum(len(message.body) for message in lease.messages) < MAX_BYTES:
+            response = self._call(
                 "receive_message",
                 QueueUrl=self.queue,
-                MaxNumberOfMessages=min(AT_ONCE, limit - len(custody.handles)),
-                VisibilityTimeout=CUSTODY_S,
-                WaitTimeSeconds=LOOKED_FOR_S,
+                MaxNumberOfMessages=min(MAX_BATCH, limit - len(lease.handles)),
+                VisibilityTimeout=LEASE_S,
+                WaitTimeSeconds=POLL_WAIT_S,
                 MessageAttributeNames=["All"],
                 MessageSystemAttributeNames=["All"],
             )
-            if not answer.get("Messages"):
+            if not response.get("Messages"):
                 break
-            custody.handles += [each["ReceiptHandle"] for each in answer["Messages"]]
+            lease.handles += [message["ReceiptHandle"] for message in response["Messages"]]
             is_ordered = self.queue.endswith(".fifo")
-            custody.messages += [replace(_found(each), is_ordered=is_ordered) for each in answer["Messages"]]
+            lease.messages += [
+                replace(_convert_message(message), is_ordered=is_ordered) for message in response["Messages"]
+            ]
 
 
-class _Custody:
+class _Lease:
     """Messages that are invisible to other consumers until they are deleted or returned, or CUSTODY_S has passed."""
 
     def __init__(self, queue: SQS) -> None:
         self.queue = queue
         self.handles: list[str] = []
-        self.messages: list[Found] = []
+        self.messages: list[BrokerMessage] = []
         self.is_all = False
 
-    def settle(self) -> bool:
-        self._each("delete_message_batch")
+    def acknowledge(self) -> bool:
+        self._call_in_batches("delete_message_batch")
         self.handles = []
         return True
 
     def give_back(self) -> None:
         if self.handles:
-            self._each("change_message_visibility_batch", VisibilityTimeout=0)
+            self._call_in_batches("change_message_visibility_batch", VisibilityTimeout=0)
 
-    def _each(self, name: str, **more: Any) -> None:
-        for start in range(0, len(self.handles), AT_ONCE):
-            some = self.handles[start : start + AT_ONCE]
-            entries = [{"Id": str(number), "ReceiptHandle": handle, **more} for number, handle in enumerate(some)]
-            failed = self.queue._ask(name, QueueUrl=self.queue.queue, Entries=entries).get("Failed")
-            if failed:
-                raise BrokerError(f"SQS did not take back {len(failed)} of {len(some)}: {failed[0].get('Message', '')}")
+    def _call_in_batches(self, name: str, **params: Any) -> None:
+        for start in range(0, len(self.handles), MAX_BATCH):
+            batch = self.handles[start : start + MAX_BATCH]
+            entries = [{"Id": str(number), "ReceiptHandle": handle, **params} for number, handle in enumerate(batch)]
+            failures = self.queue._call(name, QueueUrl=self.queue.queue, Entries=entries).get("Failed")
+            if failures:
+                raise BrokerError(
+                    f"SQS did not take back {len(failures)} of {len(batch)}: {failures[0].get('Message', '')}"
+                )
 
 
-def _found(message: dict[str, Any]) -> Found:
+def _convert_message(message: dict[str, Any]) -> BrokerMessage:
     system = message.get("Attributes", {})
-    headers: Headers = tuple((name, _value(each)) for name, each in message.get("MessageAttributes", {}).items())
-    kept = tuple((SYSTEM + name, value) for name, value in sorted(system.items()))
-    types = {name: each.get("DataType", "") for name, each in message.get("MessageAttributes", {}).items()}
-    kept += tuple((TYPE + name, each) for name, each in types.items() if each not in PLAIN)
+    headers: Headers = tuple(
+        (name, _read_attribute(attribute)) for name, attribute in message.get("MessageAttributes", {}).items()
+    )
+    extra_headers = tuple((SYSTEM + name, value) for name, value in sorted(system.items()))
+    types = {name: attribute.get("DataType", "") for name, attribute in message.get("MessageAttributes", {}).items()}
+    extra_headers += tuple(
+        (TYPE + name, data_type) for name, data_type in types.items() if data_type not in DEFAULT_TYPES
+    )
     sent_at = int(system.get("SentTimestamp", 0))
     group = system.get("MessageGroupId")
     receives = system.get("ApproximateReceiveCount")
-    return Found(
+    return BrokerMessage(
         position=message["MessageId"],
         body=message["Body"].encode(),
-        headers=(*headers, *kept),
+        headers=(*headers, *extra_headers),
         key=group.encode() if group else None,
         message_id=message["MessageId"],
         placed_at=datetime.fromtimestamp(sent_at / 1000, UTC) if sent_at else None,
@@ -213,25 +223,31 @@ def _found(message: dict[str, Any]) -> Found:
     )
 
 
-def _value(attribute: dict[str, Any]) -> Value:
+def _read_attribute(attribute: dict[str, Any]) -> Value:
     value: Value = attribute.get("BinaryValue", attribute.get("StringValue"))
     return value
 
 
-def _details(message: Outgoing, queue: str) -> dict[str, Any]:
-    types = {name.removeprefix(TYPE): text_of(each) for name, each in message.headers if name.startswith(TYPE)}
+def _build_send_params(message: OutgoingMessage, queue: str) -> dict[str, Any]:
+    types = {
+        name.removeprefix(TYPE): to_text(data_type) for name, data_type in message.headers if name.startswith(TYPE)
+    }
     values = {name: value for name, value in message.headers if not name.startswith(SQS_PREFIXES)}
-    candidates = {name: _attribute(value, types.get(name, "")) for name, value in values.items()}
+    candidates = {name: _build_attribute(value, types.get(name, "")) for name, value in values.items()}
     attributes = {name: attribute for name, attribute in candidates.items() if attribute}
     details: dict[str, Any] = {"MessageAttributes": _fit_registry_attributes(attributes, message)}
-    if trace := first(message.headers, SQS_TRACE):
-        details["MessageSystemAttributes"] = {SQS_TRACE.removeprefix(SYSTEM): _attribute(trace, "")}
+    if trace := get_header(message.headers, SQS_TRACE):
+        details["MessageSystemAttributes"] = {SQS_TRACE.removeprefix(SYSTEM): _build_attribute(trace, "")}
     if queue.endswith(".fifo"):
         details["MessageGroupId"] = (message.key or b"-").decode(errors="replace")
         # For five minutes SQS drops messages with a known deduplication id, and still confirms them. So each dead
         # letter gets its own id.
-        once = "/".join(filter(None, (message.once, message.message_id)))
-        details |= {"MessageDeduplicationId": hashlib.sha256(once.encode()).hexdigest()} if once else {}
+        deduplication_id = "/".join(filter(None, (message.deduplication_id, message.message_id)))
+        details |= (
+            {"MessageDeduplicationId": hashlib.sha256(deduplication_id.encode()).hexdigest()}
+            if deduplication_id
+            else {}
+        )
     elif message.key and GROUP.fullmatch(group := message.key.decode(errors="replace")):
         # In a standard queue the group doesn't affect the order. It identifies the tenant, so that one tenant's
         # messages don't delay others.
@@ -239,43 +255,43 @@ def _details(message: Outgoing, queue: str) -> dict[str, Any]:
     return details
 
 
-def _fit_registry_attributes(attributes: dict[str, Any], message: Outgoing) -> dict[str, Any]:
+def _fit_registry_attributes(attributes: dict[str, Any], message: OutgoingMessage) -> dict[str, Any]:
     """Return the message's own attributes, and as many of the registry's as SQS has room for, the most useful first."""
-    own = {name: attribute for name, attribute in attributes.items() if not name.startswith(REGISTRY_PREFIX)}
+    own_attributes = {name: attribute for name, attribute in attributes.items() if not name.startswith(REGISTRY_PREFIX)}
     extras = {ATTEMPT: attributes[ATTEMPT]} if ATTEMPT in attributes else {}
-    if message.message_id and not first(message.headers, *KNOWN_BY):
-        extras[MESSAGE_ID] = _attribute(message.message_id, "")
-    extras |= {name: attribute for name, attribute in attributes.items() if name not in own}
-    room = max(0, SQS_MAX_ATTRIBUTES - len(own))
-    return own | dict(list(extras.items())[:room])
+    if message.message_id and not get_header(message.headers, *ID_HEADERS):
+        extras[MESSAGE_ID] = _build_attribute(message.message_id, "")
+    extras |= {name: attribute for name, attribute in attributes.items() if name not in own_attributes}
+    room = max(0, SQS_MAX_ATTRIBUTES - len(own_attributes))
+    return own_attributes | dict(list(extras.items())[:room])
 
 
-def _unfit(body: str, attributes: dict[str, Any]) -> str:
+def _check_sendable(body: str, attributes: dict[str, Any]) -> str:
     """Describe the content that SQS can't carry, or return "". SQS itself reports messages that are too large."""
     if not body:
         return "SQS does not accept an empty body."
-    if found := UNFIT.search(body):
-        return f"SQS carries no body with the character U+{ord(found[0]):04X}."
-    if (name := next((each for each in attributes if not NAME.fullmatch(each)), None)) is not None:
+    if match := UNSENDABLE_CHARACTERS.search(body):
+        return f"SQS carries no body with the character U+{ord(match[0]):04X}."
+    if (name := next((header for header in attributes if not NAME.fullmatch(header)), None)) is not None:
         return f"SQS cannot carry a header called {name!r}."
     if len(attributes) > SQS_MAX_ATTRIBUTES:
         return f"SQS carries {SQS_MAX_ATTRIBUTES} headers, but it has {len(attributes)}."
     return ""
 
 
-def _known(answer: ClientError) -> Sent:
+def _classify_error(error: ClientError) -> SendStatus:
     """Return what an error says about the message. An error of SQS itself leaves it unknown whether the message
     arrived.
     """
-    if int(answer.response.get("ResponseMetadata", {}).get("HTTPStatusCode", 0)) >= 500:
-        return Sent.UNKNOWN
-    return Sent.UNFIT if answer.response["Error"].get("Code") in UNFIT_CODES else Sent.REFUSED
+    if int(error.response.get("ResponseMetadata", {}).get("HTTPStatusCode", 0)) >= 500:
+        return SendStatus.UNKNOWN
+    return SendStatus.UNFIT if error.response["Error"].get("Code") in UNSENDABLE_CODES else SendStatus.REFUSED
 
 
-def _attribute(value: Value, told: str) -> dict[str, Any] | None:
-    """Return the value as an SQS attribute, with the type `told` if the value allows it."""
+def _build_attribute(value: Value, data_type: str) -> dict[str, Any] | None:
+    """Return the value as an SQS attribute, with the type `data_type` if the value allows it."""
     is_bytes = isinstance(value, bytes)
-    usual = "Binary" if is_bytes else "String"
-    kind = told if told and told.startswith("Binary") == is_bytes else usual
-    content = value if is_bytes else text_of(value)
+    default_type = "Binary" if is_bytes else "String"
+    kind = data_type if data_type and data_type.startswith("Binary") == is_bytes else default_type
+    content = value if is_bytes else to_text(value)
     return {"DataType": kind, "BinaryValue" if is_bytes else "StringValue": content} if content else None

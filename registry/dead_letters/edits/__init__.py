@@ -11,13 +11,13 @@ from django.utils import timezone
 
 from registry import permissions
 from registry.dead_letters import actions, designs, masking, parsing, payloads
-from registry.dead_letters.brokers import Found, Headers
+from registry.dead_letters.brokers import BrokerMessage, Headers
 from registry.dead_letters.edits import edit_diff, validation
 from registry.dead_letters.edits.edit_diff import EditDiff
-from registry.dead_letters.edits.validation import ShownField
-from registry.dead_letters.masking import Mask, Shown, ShownHeader
-from registry.dead_letters.parsing import Terms
-from registry.dead_letters.payloads import Opened
+from registry.dead_letters.edits.validation import HeaderField
+from registry.dead_letters.masking import Mask, MaskedHeader, MaskedPayload
+from registry.dead_letters.parsing import TopicDesign
+from registry.dead_letters.payloads import PlainPayload
 from registry.errors import Conflict
 from registry.models import DeadLetter, PayloadEdit, Person
 from registry.services import locks
@@ -40,37 +40,37 @@ class EditedMeanwhile(Conflict):
 
 
 @dataclass(frozen=True, slots=True)
-class Start:
+class EditStart:
     """The content an edit starts from: the newest edit, which would be sent, or the original message."""
 
     base: int
     newest: PayloadEdit | None
-    shown: Shown
+    shown: MaskedPayload
     fixed_because: str
     """Why the body can't be edited; "" if it can."""
-    headers: tuple[ShownField, ...]
+    headers: tuple[HeaderField, ...]
 
 
-def start(letter: DeadLetter, *, base: int | None = None, by: Person) -> Start:
+def start(letter: DeadLetter, *, base: int | None = None, by: Person) -> EditStart:
     """Start an edit from edit `base`, from ORIGINAL, or by default from what would be sent. Raises Conflict if the
     content was deleted.
     """
     permissions.require_letter_editor(by)
-    newest = _newest(letter)
+    newest = _get_newest(letter)
     key = base if base is not None else newest.pk if newest else ORIGINAL
-    begun = _begun(letter, key)
-    shown = masking.shown(begun.opened, Mask(letter.source.masked).bind(begun.original))
-    fields = zip(begun.opened.headers, shown.headers, strict=True)
-    headers = tuple(validation.field(value, each) for (_, value), each in fields)
-    return Start(key, newest, shown, validation.fixed_body(shown), headers)
+    base_payload = _load_base(letter, key)
+    content = masking.mask_payload(base_payload.opened, Mask(letter.source.masked).bind(base_payload.original))
+    fields = zip(base_payload.opened.headers, content.headers, strict=True)
+    headers = tuple(validation.build_field(value, header) for (_, value), header in fields)
+    return EditStart(key, newest, content, validation.explain_read_only_body(content), headers)
 
 
-def against(theirs: Start, body: str | None, headers: Sequence[tuple[str, str]]) -> EditDiff:
+def compare_input(theirs: EditStart, body: str | None, headers: Sequence[tuple[str, str]]) -> EditDiff:
     """Compare unsaved input with another edit."""
-    named = tuple(ShownHeader(each.name, each.value) for each in theirs.headers)
-    shown = replace(theirs.shown, body=normalize_like_browser(theirs.shown.body), headers=named)
-    return edit_diff.typed(
-        shown,
+    their_headers = tuple(MaskedHeader(header.name, header.value) for header in theirs.headers)
+    their_content = replace(theirs.shown, body=normalize_like_browser(theirs.shown.body), headers=their_headers)
+    return edit_diff.compare_input(
+        their_content,
         body and normalize_like_browser(body),
         [(normalize_like_browser(name), normalize_like_browser(value)) for name, value in headers],
     )
@@ -100,108 +100,113 @@ def edit(
     `base` is the edit the user started from, and `seen` the newest edit the user has seen.
     """
     permissions.require_letter_editor(by)
-    reading = Validator()
-    reason = reading.line("reason", reason, max_length=MAX_REMARK_LENGTH)
+    validator = Validator()
+    reason = validator.line("reason", reason, max_length=MAX_REMARK_LENGTH)
     locks.lock_integration(letter.source.integration_id)
-    held = DeadLetter.objects.select_for_update(no_key=True).get(pk=letter.pk)
-    held.source = letter.source
-    require_editable(held)
-    newest = _newest(held)
+    locked_letter = DeadLetter.objects.select_for_update(no_key=True).get(pk=letter.pk)
+    locked_letter.source = letter.source
+    require_editable(locked_letter)
+    newest = _get_newest(locked_letter)
     if newest and newest.pk != seen:
         raise EditedMeanwhile(newest)
-    begun = _begun(held, base)
-    before, mask = begun.opened, Mask(held.source.masked).bind(begun.original, begun.opened)
+    base_payload = _load_base(locked_letter, base)
+    before, mask = (
+        base_payload.opened,
+        Mask(locked_letter.source.masked).bind(base_payload.original, base_payload.opened),
+    )
     after = replace(
         before,
         body=before.body
         if body is None
-        else validation.body(reading, before.body, validation.text(body), mask, is_new_event),
-        headers=validation.headers(reading, before.headers, headers, mask),
+        else validation.clean_body(validator, before.body, validation.normalize_text(body), mask, is_new_event),
+        headers=validation.clean_headers(validator, before.headers, headers, mask),
     )
-    validation.check_encoding(reading, before.body, after)
-    reading.done()
-    wire_id = f"reg:{uuid.uuid4()}" if is_new_event else begun.wire_id
-    sent = _begun(held, newest.pk) if newest else begun
-    if (after, wire_id) == (sent.opened, sent.wire_id):
+    validation.check_encoding(validator, before.body, after)
+    validator.done()
+    wire_id = f"reg:{uuid.uuid4()}" if is_new_event else base_payload.wire_id
+    current_payload = _load_base(locked_letter, newest.pk) if newest else base_payload
+    if (after, wire_id) == (current_payload.opened, current_payload.wire_id):
         raise Conflict("No changes.", "Make a change, or redrive the message as it is.")
-    after = validation.named(after, wire_id) if is_new_event else after
-    made = PayloadEdit.objects.create(
-        letter=held,
+    after = validation.set_event_id(after, wire_id) if is_new_event else after
+    payload_edit = PayloadEdit.objects.create(
+        letter=locked_letter,
         by=by,
         at=timezone.now(),
         reason=reason,
         wire_id=wire_id,
-        schema_problem=_schema_problem(held, after),
-        summary=truncate(edit_diff.between(begun.original, after, mask.names).summary, 300),
-        **payloads.closed(held, after.body, after.headers),
+        schema_problem=_find_schema_problem(locked_letter, after),
+        summary=truncate(edit_diff.compare(base_payload.original, after, mask.names).summary, 300),
+        **payloads.encrypt_edit(locked_letter, after.body, after.headers),
     )
-    told = {
-        "letter": held.pk,
-        "edit": made.pk,
+    event_data = {
+        "letter": locked_letter.pk,
+        "edit": payload_edit.pk,
         "base": base or None,
         "reason": reason,
         "is_new_event": is_new_event,
-        "sha256": {"before": payloads.sha256(before.body), "after": made.sha256},
-        "headers": _changed(before.headers, after.headers),
+        "sha256": {"before": payloads.hash_body(before.body), "after": payload_edit.sha256},
+        "headers": _list_changed_headers(before.headers, after.headers),
     }
-    subject = f"{actions.subject(held.source)}/letter/{held.pk}"
-    events.record("letter.edited", by=by, integration=held.source.integration, subject=subject, data=told)
-    return made
+    subject = f"{actions.format_subject(locked_letter.source)}/letter/{locked_letter.pk}"
+    events.record(
+        "letter.edited", by=by, integration=locked_letter.source.integration, subject=subject, data=event_data
+    )
+    return payload_edit
 
 
 @dataclass(frozen=True, slots=True)
-class Begun:
+class BasePayload:
     """A payload, the id it is sent with, and the unedited payload."""
 
-    opened: Opened
+    opened: PlainPayload
     wire_id: str
-    original: Opened
+    original: PlainPayload
 
 
-def newest(letters: Iterable[Any]) -> QuerySet[PayloadEdit]:
+def select_newest(letters: Iterable[Any]) -> QuerySet[PayloadEdit]:
     """Return the newest edit of each message, which would be sent, without content. Accepts messages or their keys."""
-    found = PayloadEdit.objects.filter(letter__in=letters).order_by("letter_id", "-pk").distinct("letter_id")
-    return found.select_related("by").defer("body", "headers")
+    edits = PayloadEdit.objects.filter(letter__in=letters).order_by("letter_id", "-pk").distinct("letter_id")
+    return edits.select_related("by").defer("body", "headers")
 
 
-def _newest(letter: DeadLetter) -> PayloadEdit | None:
+def _get_newest(letter: DeadLetter) -> PayloadEdit | None:
     return letter.edits.select_related("by").order_by("-pk").first()
 
 
-def _begun(letter: DeadLetter, base: int) -> Begun:
-    original = payloads.opened(letter)
+def _load_base(letter: DeadLetter, base: int) -> BasePayload:
+    original = payloads.decrypt(letter)
     if base == ORIGINAL:
-        return Begun(original, payloads.open_wire_id(letter), original)
-    found = letter.edits.filter(pk=base).first() if base < 2**63 else None
-    if found is None:
+        return BasePayload(original, payloads.decrypt_wire_id(letter), original)
+    base_edit = letter.edits.filter(pk=base).first() if base < 2**63 else None
+    if base_edit is None:
         raise Conflict("The edit this form started from no longer exists.", "Start from the original message.")
-    found.letter = letter
-    return Begun(payloads.opened_edit(found, original=original), found.wire_id, original)
+    base_edit.letter = letter
+    return BasePayload(payloads.decrypt_edit(base_edit, original=original), base_edit.wire_id, original)
 
 
-def edit_diffs_of(letter: DeadLetter, made: Iterable[PayloadEdit], *, by: Person) -> dict[int, EditDiff]:
+def diff_edits(letter: DeadLetter, edits: Iterable[PayloadEdit], *, by: Person) -> dict[int, EditDiff]:
     """Return what each of these edits changes in the original message, by the edit's key. Empty if the payload can't be
     decrypted.
     """
     permissions.require_message_reader(by, letter.source_id)
     try:
-        original = payloads.opened(letter)
-        return {each.pk: _edit_diff(letter, each, original) for each in made}
+        original = payloads.decrypt(letter)
+        return {payload_edit.pk: _diff_edit(letter, payload_edit, original) for payload_edit in edits}
     except Conflict:
         return {}
 
 
-def _edit_diff(letter: DeadLetter, edit: PayloadEdit, original: Opened) -> EditDiff:
+def _diff_edit(letter: DeadLetter, edit: PayloadEdit, original: PlainPayload) -> EditDiff:
     edit.letter = letter
-    return edit_diff.between(original, payloads.opened_edit(edit, original=original), letter.source.masked)
+    return edit_diff.compare(original, payloads.decrypt_edit(edit, original=original), letter.source.masked)
 
 
-def _schema_problem(letter: DeadLetter, after: Opened) -> str | None:
+def _find_schema_problem(letter: DeadLetter, after: PlainPayload) -> str | None:
     source = letter.source
-    terms = Terms.of(designs.served_design(source), source.topic, masked=source.masked)
-    return parsing.schema_problem(Found("", after.body, after.headers), terms)
+    design = TopicDesign.from_record(designs.get_served_design(source), source.topic, masked=source.masked)
+    return parsing.find_schema_problem(BrokerMessage("", after.body, after.headers), design)
 
 
-def _changed(before: Headers, after: Headers) -> list[str]:
-    was, now = ({name: masking.text(value) for name, value in each} for each in (before, after))
-    return sorted(truncate(name, 300) for name in was.keys() | now.keys() if was.get(name) != now.get(name))
+def _list_changed_headers(before: Headers, after: Headers) -> list[str]:
+    old, new = ({name: masking.format_header_value(value) for name, value in headers} for headers in (before, after))
+    return sorted(truncate(name, 300) for name in old.keys() | new.keys() if old.get(name) != new.get(name))

@@ -11,8 +11,8 @@ from typing import Any, Literal
 
 from registry.dead_letters import exact_json, masking
 from registry.dead_letters.brokers import Headers
-from registry.dead_letters.masking import BODY, Mask, Shown, ShownHeader
-from registry.dead_letters.payloads import Opened
+from registry.dead_letters.masking import BODY, Mask, MaskedHeader, MaskedPayload
+from registry.dead_letters.payloads import PlainPayload
 from registry.record.findings import InvalidRecord
 
 MAX_COMPARED_LENGTH = 50_000
@@ -21,7 +21,7 @@ MAX_LINES = 1_000
 MAX_NAMED = 6
 MAX_NAME_LENGTH = 40
 MAX_SUMMARY_LENGTH = 300
-Body = Literal["same", "changed", "laid out", "long", "hidden", "bytes"]
+BodyChange = Literal["same", "changed", "laid out", "long", "hidden", "bytes"]
 """How the bodies differ: not at all; in their lines; only in their formatting; too long to compare; hidden as a whole;
 not text.
 """
@@ -48,7 +48,7 @@ class EditDiff:
     """The difference between two payloads of one message."""
 
     headers: tuple[HeaderChange, ...]
-    body: Body
+    body: BodyChange
     before: str = ""
     after: str = ""
     language: str = ""
@@ -62,44 +62,48 @@ class EditDiff:
     @property
     def summary(self) -> str:
         """Summarize the changes in one line, without values."""
-        said = [] if self.body == "same" else ["body"]
+        parts = [] if self.body == "same" else ["body"]
         if self.headers:
-            named = [each.name[:MAX_NAME_LENGTH] for each in self.headers[:MAX_NAMED]]
-            more = f" and {len(self.headers) - MAX_NAMED:,} more" if len(self.headers) > MAX_NAMED else ""
-            said.append(f"header{'s' if len(self.headers) > 1 else ''} {', '.join(named)}{more}")
-        return "; ".join(said)[:MAX_SUMMARY_LENGTH] or "nothing"
+            names = [header.name[:MAX_NAME_LENGTH] for header in self.headers[:MAX_NAMED]]
+            suffix = f" and {len(self.headers) - MAX_NAMED:,} more" if len(self.headers) > MAX_NAMED else ""
+            parts.append(f"header{'s' if len(self.headers) > 1 else ''} {', '.join(names)}{suffix}")
+        return "; ".join(parts)[:MAX_SUMMARY_LENGTH] or "nothing"
 
 
-def between(before: Opened, after: Opened, masked: Iterable[str]) -> EditDiff:
+def compare(before: PlainPayload, after: PlainPayload, masked: Iterable[str]) -> EditDiff:
     """Compare two payloads of a message."""
     mask = Mask(masked).bind(before, after)
-    old, new = masking.shown(before, mask), masking.shown(after, mask)
-    found = _bodies(before.body, after.body, old, new, mask)
-    return replace(found, headers=_headers(before.headers, after.headers, mask))
+    old, new = masking.mask_payload(before, mask), masking.mask_payload(after, mask)
+    body_diff = _compare_bodies(before.body, after.body, old, new, mask)
+    return replace(body_diff, headers=_compare_headers(before.headers, after.headers, mask))
 
 
-def typed(theirs: Shown, body: str | None, headers: Sequence[tuple[str, str]]) -> EditDiff:
+def compare_input(theirs: MaskedPayload, body: str | None, headers: Sequence[tuple[str, str]]) -> EditDiff:
     """Compare unsaved input with an edit that another user saved, both as displayed."""
-    mine = Shown(theirs.body if body is None else body, theirs.form)
-    given = [ShownHeader(name, value) for name, value in headers]
-    changes = _paired(_named(theirs.headers), _named(given))
-    return EditDiff(changes, "same") if mine.body == theirs.body else EditDiff(changes, *_texts(theirs, mine))
+    my_content = MaskedPayload(theirs.body if body is None else body, theirs.form)
+    my_headers = [MaskedHeader(name, value) for name, value in headers]
+    changes = _match_headers(_pair_with_values(theirs.headers), _pair_with_values(my_headers))
+    return (
+        EditDiff(changes, "same")
+        if my_content.body == theirs.body
+        else EditDiff(changes, *_compare_texts(theirs, my_content))
+    )
 
 
-def _bodies(before: bytes, after: bytes, old: Shown, new: Shown, mask: Mask) -> EditDiff:
+def _compare_bodies(before: bytes, after: bytes, old: MaskedPayload, new: MaskedPayload, mask: Mask) -> EditDiff:
     if before == after:
         return EditDiff((), "same")
     if "hidden" in (old.form, new.form):
         return EditDiff((), "hidden")
     if "bytes" in (old.form, new.form):
         return EditDiff((), "bytes")
-    hidden = _hidden(before, after, mask)
-    found = EditDiff((), *_texts(old, new), hidden)
-    return replace(found, body="same") if hidden and found.body == "laid out" else found
+    hidden = _find_hidden_changes(before, after, mask)
+    body_diff = EditDiff((), *_compare_texts(old, new), hidden)
+    return replace(body_diff, body="same") if hidden and body_diff.body == "laid out" else body_diff
 
 
-def _texts(old: Shown, new: Shown) -> tuple[Body, str, str, str]:
-    if any(each.is_cut or _is_long(each.body) for each in (old, new)):
+def _compare_texts(old: MaskedPayload, new: MaskedPayload) -> tuple[BodyChange, str, str, str]:
+    if any(content.is_cut or _is_long(content.body) for content in (old, new)):
         return "long", "", "", ""
     if old.body == new.body:
         return "laid out", "", "", ""
@@ -110,54 +114,67 @@ def _is_long(text: str) -> bool:
     return len(text) > MAX_COMPARED_LENGTH or text.count("\n") >= MAX_LINES
 
 
-def _hidden(before: bytes, after: bytes, mask: Mask) -> tuple[str, ...]:
+def _find_hidden_changes(before: bytes, after: bytes, mask: Mask) -> tuple[str, ...]:
     """Return the paths that are hidden on both sides and whose values differ."""
     if not mask:
         return ()
     try:
-        old, new = masking.parsed(before), masking.parsed(after)
+        old, new = masking.parse_body(before), masking.parse_body(after)
     except InvalidRecord:
         return ()
-    was, now = ({masking.path_of(steps): _at(value, steps) for steps in mask.found(value)} for value in (old, new))
-    return tuple(path for path, value in was.items() if path in now and now[path] != value and path != BODY)
+    old_values, new_values = (
+        {masking.format_path(steps): _dump_at(value, steps) for steps in mask.found(value)} for value in (old, new)
+    )
+    return tuple(
+        path for path, value in old_values.items() if path in new_values and new_values[path] != value and path != BODY
+    )
 
 
-def _at(value: Any, steps: Sequence[str | int]) -> str:
+def _dump_at(value: Any, steps: Sequence[str | int]) -> str:
     for step in steps:
         value = value[step]
     return exact_json.dump(value, sort_keys=True)
 
 
-def _headers(before: Headers, after: Headers, mask: Mask) -> tuple[HeaderChange, ...]:
+def _compare_headers(before: Headers, after: Headers, mask: Mask) -> tuple[HeaderChange, ...]:
     """Compare headers by name. Hidden headers are compared by their real values."""
-    old, new = ([(each, masking.text(value)) for each, (_, value) in _shown(side, mask)] for side in (before, after))
-    return _paired(old, new)
+    old, new = (
+        [(header, masking.format_header_value(value)) for header, (_, value) in _pair_with_masked(side, mask)]
+        for side in (before, after)
+    )
+    return _match_headers(old, new)
 
 
-def _shown(headers: Headers, mask: Mask) -> Iterable[tuple[ShownHeader, tuple[str, Any]]]:
-    return zip(masking.shown(Opened(b"", headers), mask).headers, headers, strict=True)
+def _pair_with_masked(headers: Headers, mask: Mask) -> Iterable[tuple[MaskedHeader, tuple[str, Any]]]:
+    return zip(masking.mask_payload(PlainPayload(b"", headers), mask).headers, headers, strict=True)
 
 
-def _named(headers: Iterable[ShownHeader]) -> list[tuple[ShownHeader, str]]:
-    return [(each, each.value) for each in headers]
+def _pair_with_values(headers: Iterable[MaskedHeader]) -> list[tuple[MaskedHeader, str]]:
+    return [(header, header.value) for header in headers]
 
 
-def _paired(old: list[tuple[ShownHeader, str]], new: list[tuple[ShownHeader, str]]) -> tuple[HeaderChange, ...]:
+def _match_headers(
+    old: list[tuple[MaskedHeader, str]], new: list[tuple[MaskedHeader, str]]
+) -> tuple[HeaderChange, ...]:
     """Pair headers of the same name by their value, then by their order."""
-    left: dict[str, list[tuple[ShownHeader, str]]] = defaultdict(list)
-    for each in old:
-        left[each[0].name].append(each)
-    rest = []
-    for shown, value in new:
-        same = next((each for each in left[shown.name] if each[1] == value), None)
+    unmatched: dict[str, list[tuple[MaskedHeader, str]]] = defaultdict(list)
+    for pair in old:
+        unmatched[pair[0].name].append(pair)
+    new_headers = []
+    for header, value in new:
+        same = next((pair for pair in unmatched[header.name] if pair[1] == value), None)
         if same:
-            left[shown.name].remove(same)
+            unmatched[header.name].remove(same)
         else:
-            rest.append(shown)
+            new_headers.append(header)
     changes = []
-    for after in rest:
-        before = left[after.name].pop(0)[0] if left[after.name] else None
+    for after in new_headers:
+        before = unmatched[after.name].pop(0)[0] if unmatched[after.name] else None
         is_hidden = after.is_hidden or bool(before and before.is_hidden)
         changes.append(HeaderChange(after.name, before.value if before else None, after.value, is_hidden))
-    gone = [HeaderChange(each.name, each.value, None, each.is_hidden) for side in left.values() for each, _ in side]
-    return (*changes, *gone)
+    removals = [
+        HeaderChange(header.name, header.value, None, header.is_hidden)
+        for side in unmatched.values()
+        for header, _ in side
+    ]
+    return (*changes, *removals)

@@ -4,9 +4,22 @@ from collections.abc import Sequence
 
 from registry.dead_letters.brokers.base import Value
 
-from .base import MAX_STACK_LENGTH, Death, Detail, Family, Fields, cause, count, details, joined, moment, tables, text
+from .base import (
+    MAX_STACK_LENGTH,
+    Detail,
+    Failure,
+    Family,
+    HeaderFields,
+    build_details,
+    clean_text,
+    join_parts,
+    list_tables,
+    parse_cause,
+    parse_count,
+    parse_time,
+)
 
-DEATHS = (
+FAILURE_HEADERS = (
     *("x-death", "x-first-death-queue", "x-first-death-reason", "x-first-death-exchange"),
     *("x-last-death-queue", "x-last-death-reason", "x-last-death-exchange"),
 )
@@ -14,102 +27,111 @@ MAX_KEYS = 20
 COUNTS = ("x-delivery-count", "x-acquired-count")
 
 
-def _rabbitmq(of: Fields) -> Death:
-    deaths = tables(of.value("x-death"))
-    last = _last(deaths)
-    reason = text(last.get("reason")) or of.text("x-last-death-reason", "x-first-death-reason")
-    origin = text(last.get("queue")) or of.text("x-last-death-queue", "x-first-death-queue")
-    exchange = of.value("x-last-death-exchange", "x-first-death-exchange")
-    return Death(
+def _parse_rabbitmq(fields: HeaderFields) -> Failure:
+    entries = list_tables(fields.value("x-death"))
+    last = _find_last_failure(entries)
+    reason = clean_text(last.get("reason")) or fields.text("x-last-death-reason", "x-first-death-reason")
+    origin = clean_text(last.get("queue")) or fields.text("x-last-death-queue", "x-first-death-queue")
+    exchange = fields.value("x-last-death-exchange", "x-first-death-exchange")
+    return Failure(
         reason=reason,
         origin=origin,
         # Each entry has the time of its first failure there, so the newest entry is the best estimate of the last
         # failure.
-        died_at=max((at for each in deaths if (at := moment(each.get("time")))), default=None),
-        attempts=_tries(deaths),
-        details=_routed(last, _lived(deaths, "original-expiration"), exchange)
-        | details(
-            ("First failure here", moment(last.get("time")) if (count(last.get("count")) or 0) > 1 else None),
-            ("First failure", _other(of, "x-first-death-", (reason, origin))),
-            ("Last failure", _other(of, "x-last-death-", (reason, origin))),
-            ("Deliveries counted", _deliveries(count(of.value("x-delivery-count")))),
-            ("Times acquired", count(of.value("x-acquired-count"))),
+        died_at=max((at for entry in entries if (at := parse_time(entry.get("time")))), default=None),
+        attempts=_count_attempts(entries),
+        details=_describe_route(last, _find_ttl(entries, "original-expiration"), exchange)
+        | build_details(
+            ("First failure here", parse_time(last.get("time")) if (parse_count(last.get("count")) or 0) > 1 else None),
+            ("First failure", _describe_other_failure(fields, "x-first-death-", (reason, origin))),
+            ("Last failure", _describe_other_failure(fields, "x-last-death-", (reason, origin))),
+            ("Deliveries counted", _describe_deliveries(parse_count(fields.value("x-delivery-count")))),
+            ("Times acquired", parse_count(fields.value("x-acquired-count"))),
         ),
     )
 
 
-def _routed(death: dict[str, Value], lived: str, exchange: Value = None) -> dict[str, Detail]:
+def _describe_route(entry: dict[str, Value], ttl: str, exchange: Value = None) -> dict[str, Detail]:
     """Return the route by which the message reached the queue it failed in, and its time to live there."""
-    keys = death.get("routing-keys")
-    listed = [text(each) for each in keys[:MAX_KEYS]] if isinstance(keys, list) else [text(keys)]
-    return details(
-        ("Exchange", _exchange(death.get("exchange", exchange))),
-        ("Routing keys", joined(*listed)),
-        ("Would expire after", f"{lived} ms" if lived else ""),
+    keys = entry.get("routing-keys")
+    key_texts = [clean_text(key) for key in keys[:MAX_KEYS]] if isinstance(keys, list) else [clean_text(keys)]
+    return build_details(
+        ("Exchange", _describe_exchange(entry.get("exchange", exchange))),
+        ("Routing keys", join_parts(*key_texts)),
+        ("Would expire after", f"{ttl} ms" if ttl else ""),
     )
 
 
-def _lived(deaths: Sequence[dict[str, Value]], name: str) -> str:
+def _find_ttl(entries: Sequence[dict[str, Value]], name: str) -> str:
     """Return the time to live that the producer set. RabbitMQ moves it to the entry of the first expiry."""
-    return next((told for each in deaths if (told := text(each.get(name), max_length=30))), "")
+    return next((ttl for entry in entries if (ttl := clean_text(entry.get(name), max_length=30))), "")
 
 
-def _exchange(told: Value) -> str:
-    return "the default one" if told in ("", b"") else text(told)
+def _describe_exchange(exchange: Value) -> str:
+    return "the default one" if exchange in ("", b"") else clean_text(exchange)
 
 
-def _deliveries(counted: int | None) -> str:
-    return "" if counted is None else f"{counted}; RabbitMQ 4 lets a quorum queue go up to 20, unless told otherwise"
+def _describe_deliveries(delivery_count: int | None) -> str:
+    return (
+        ""
+        if delivery_count is None
+        else f"{delivery_count}; RabbitMQ 4 lets a quorum queue go up to 20, unless told otherwise"
+    )
 
 
-def _other(of: Fields, begun: str, told: tuple[str, str]) -> str:
+def _describe_other_failure(fields: HeaderFields, prefix: str, described_failure: tuple[str, str]) -> str:
     """Describe the failure in these headers, or return "" if it is the one already described."""
-    reason, queue = of.text(f"{begun}reason"), of.text(f"{begun}queue")
-    exchange = _exchange(of.value(f"{begun}exchange"))
-    if (reason, queue) == told:
+    reason, queue = fields.text(f"{prefix}reason"), fields.text(f"{prefix}queue")
+    exchange = _describe_exchange(fields.value(f"{prefix}exchange"))
+    if (reason, queue) == described_failure:
         return ""
-    return joined(reason, f"in {queue}" if queue else "", f"exchange {exchange}" if exchange else "")
+    return join_parts(reason, f"in {queue}" if queue else "", f"exchange {exchange}" if exchange else "")
 
 
-def _tries(deaths: Sequence[dict[str, Value]]) -> int | None:
+def _count_attempts(entries: Sequence[dict[str, Value]]) -> int | None:
     """Return the number of attempts. A message that reached its delivery limit failed once, after many attempts; a
     message that expired or was dropped from a full queue was never attempted.
 
     Deliveries aren't counted as attempts: those of the dead letter queue are the registry's own.
     """
-    told = [each.get("count") for each in deaths if each.get("reason") == "rejected"]
-    counts = [found for each in told if (found := count(each)) is not None]
-    return count(sum(counts)) if counts else None
+    raw_counts = [entry.get("count") for entry in entries if entry.get("reason") == "rejected"]
+    counts = [attempts for raw_count in raw_counts if (attempts := parse_count(raw_count)) is not None]
+    return parse_count(sum(counts)) if counts else None
 
 
-def _last(deaths: Sequence[dict[str, Value]]) -> dict[str, Value]:
+def _find_last_failure(entries: Sequence[dict[str, Value]]) -> dict[str, Value]:
     """Return the last failure. Expiring in a queue that rejected nothing, after a rejection in another, is only the
     delay before a retry.
     """
-    ended = {text(each.get("queue")) for each in deaths if each.get("reason") != "expired"}
-    died = (each for each in deaths if each.get("reason") != "expired" or text(each.get("queue")) in ended)
-    return next(died, deaths[0] if deaths else {})
+    rejecting_queues = {clean_text(entry.get("queue")) for entry in entries if entry.get("reason") != "expired"}
+    failures = (
+        entry
+        for entry in entries
+        if entry.get("reason") != "expired" or clean_text(entry.get("queue")) in rejecting_queues
+    )
+    return next(failures, entries[0] if entries else {})
 
 
-def _amqp_1_0(of: Fields) -> Death:
-    deaths = tables(of.value("x-opt-deaths"))
-    last = _last(deaths)
-    return Death(
-        reason=text(last.get("reason")),
-        origin=text(last.get("queue")),
-        died_at=moment(last.get("last-time")) or moment(last.get("first-time")),
-        attempts=_tries(deaths),
-        details=_routed(last, _lived(deaths, "ttl")) | details(("First failure here", moment(last.get("first-time")))),
+def _parse_amqp_1_0(fields: HeaderFields) -> Failure:
+    entries = list_tables(fields.value("x-opt-deaths"))
+    last = _find_last_failure(entries)
+    return Failure(
+        reason=clean_text(last.get("reason")),
+        origin=clean_text(last.get("queue")),
+        died_at=parse_time(last.get("last-time")) or parse_time(last.get("first-time")),
+        attempts=_count_attempts(entries),
+        details=_describe_route(last, _find_ttl(entries, "ttl"))
+        | build_details(("First failure here", parse_time(last.get("first-time")))),
     )
 
 
-def _spring(of: Fields) -> Death:
-    stack = of.text("x-exception-stacktrace", max_length=MAX_STACK_LENGTH)
-    name, said = cause(stack)
-    exchange, key = of.text("x-original-exchange"), of.text("x-original-routingkey")
-    return Death(
+def _parse_spring(fields: HeaderFields) -> Failure:
+    stack = fields.text("x-exception-stacktrace", max_length=MAX_STACK_LENGTH)
+    name, message = parse_cause(stack)
+    exchange, key = fields.text("x-original-exchange"), fields.text("x-original-routingkey")
+    return Failure(
         error_class=name,
-        message=of.text("x-exception-message") or said,
+        message=fields.text("x-exception-message") or message,
         origin=f"{exchange}:{key}" if exchange and key else exchange or key,
         stack=stack,
     )
@@ -119,14 +141,14 @@ FAMILIES = (
     Family(
         "Spring AMQP",
         ("x-original-exchange", "x-original-routingkey", "x-exception-message", "x-exception-stacktrace"),
-        _spring,
-        signs=("x-original-exchange", "x-original-routingkey"),
+        _parse_spring,
+        identifying_names=("x-original-exchange", "x-original-routingkey"),
     ),
-    Family("AMQP 1.0", ("x-opt-deaths",), _amqp_1_0),
+    Family("AMQP 1.0", ("x-opt-deaths",), _parse_amqp_1_0),
     Family(
         "RabbitMQ",
-        (*DEATHS, *COUNTS, "x-stream-offset", "amqp:expiration", "amqp:user_id"),
-        _rabbitmq,
-        signs=(*DEATHS, *COUNTS),
+        (*FAILURE_HEADERS, *COUNTS, "x-stream-offset", "amqp:expiration", "amqp:user_id"),
+        _parse_rabbitmq,
+        identifying_names=(*FAILURE_HEADERS, *COUNTS),
     ),
 )

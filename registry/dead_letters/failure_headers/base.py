@@ -21,18 +21,18 @@ WRAPPERS = (
     *("AggregateException", "TargetInvocationException"),
 )
 """Exceptions that only wrap another one."""
-ONE, WHOLE, LONG, ANY = (1,), (4,), (8,), range(1, 9)
+BYTE_SIZE, INT_SIZE, LONG_SIZE, ANY_SIZE = (1,), (4,), (8,), range(1, 9)
 """The sizes in bytes of Java's byte, int, long, and a BigInteger of up to 8 bytes."""
-_BEGINNING = (".", "-", ":")
+_NAMESPACE_ENDINGS = (".", "-", ":")
 _DIGITS = re.compile(r"-?[0-9]{1,18}")
-_PRINTED = re.compile(rb"[\x20-\x7e]+")
+_PRINTABLE = re.compile(rb"[\x20-\x7e]+")
 
 
 Detail = str | int | datetime
 
 
 @dataclass(frozen=True, slots=True)
-class Death:
+class Failure:
     """Why a message became a dead letter, according to its headers. Only for display: none of it is trusted."""
 
     reason: str = ""
@@ -59,7 +59,7 @@ class Death:
     """Other details, by their display name."""
 
 
-class Fields:
+class HeaderFields:
     """Headers by case-insensitive name. If a name is repeated, the last value counts, because the last component to set
     the message aside wrote it.
     """
@@ -67,38 +67,40 @@ class Fields:
     def __init__(self, headers: Headers) -> None:
         self._headers = headers[-MAX_HEADERS:]
         self._values: dict[str, Value] = {}
-        self._written: dict[str, str] = {}
+        self._original_names: dict[str, str] = {}
         for name, value in self._headers:
             self._values[name.lower()] = value
-            self._written[name.lower()] = name
+            self._original_names[name.lower()] = name
         self.names = frozenset(self._values)
 
-    def first_written(self) -> "Fields":
+    def prefer_first(self) -> "HeaderFields":
         """Return a copy in which the first value of a repeated name counts: some libraries put new headers first."""
-        return Fields(self._headers[::-1])
+        return HeaderFields(self._headers[::-1])
 
     def value(self, *names: str) -> Value:
         """Return the value of the first of these headers that is present, or None."""
-        return next((self._values[each.lower()] for each in names if each.lower() in self._values), None)
+        return next((self._values[name.lower()] for name in names if name.lower() in self._values), None)
 
     def text(self, *names: str, max_length: int = MAX_TEXT_LENGTH) -> str:
-        return text(self.value(*names), max_length=max_length)
+        return clean_text(self.value(*names), max_length=max_length)
 
-    def packed(self, name: str, of: Mapping[str, Sequence[int]]) -> int | None:
+    def get_packed(self, name: str, sizes: Mapping[str, Sequence[int]]) -> int | None:
         """Return a number that is encoded in the number of bytes given for its name, or in digits."""
-        return packed(self.value(name), of[name.lower()])
+        return unpack_integer(self.value(name), sizes[name.lower()])
 
     def moment(self, *names: str) -> datetime | None:
-        return moment(self.value(*names))
+        return parse_time(self.value(*names))
 
-    def under(self, namespace: str, label: str = "") -> dict[str, Detail]:
+    def get_namespace(self, namespace: str, label: str = "") -> dict[str, Detail]:
         """Return the first MAX_DETAILS headers whose names start with the namespace, by the rest of their name."""
-        found = sorted(each for each in self.names if each.startswith(namespace.lower()) and each != namespace.lower())
-        named = {
-            name: text(self._written[name][len(namespace) :], max_length=MAX_NAME_LENGTH)
-            for name in found[:MAX_DETAILS]
+        matching_names = sorted(
+            name for name in self.names if name.startswith(namespace.lower()) and name != namespace.lower()
+        )
+        labels = {
+            name: clean_text(self._original_names[name][len(namespace) :], max_length=MAX_NAME_LENGTH)
+            for name in matching_names[:MAX_DETAILS]
         }
-        return details(*((f"{label} {named[each]}".strip(), self.text(each)) for each in named))
+        return build_details(*((f"{label} {labels[name]}".strip(), self.text(name)) for name in labels))
 
 
 @dataclass(frozen=True, slots=True)
@@ -106,46 +108,46 @@ class Family:
     """The headers that one broker or library writes."""
 
     name: str
-    owns: tuple[str, ...]
-    """The names that belong to the family, in the format of `Names`. They aren't sent again."""
-    read: Callable[[Fields], Death]
-    signs: tuple[str, ...] = ()
+    owned_names: tuple[str, ...]
+    """The names that belong to the family, in the format of `NameSet`. They aren't sent again."""
+    read: Callable[[HeaderFields], Failure]
+    identifying_names: tuple[str, ...] = ()
     """The names that identify the family, if it shares others. By default, all names it owns."""
 
-    def wrote(self, fields: Fields) -> bool:
-        signs = names(self.signs or self.owns)
-        return any(name in signs for name in fields.names)
+    def matches(self, fields: HeaderFields) -> bool:
+        identifying_names = build_name_set(self.identifying_names or self.owned_names)
+        return any(name in identifying_names for name in fields.names)
 
 
-class Names:
+class NameSet:
     """A set of lower-case names. A name that ends in a dot, dash or colon is a namespace, and matches all names that
     start with it.
     """
 
-    def __init__(self, told: Sequence[str]) -> None:
-        self._beginnings = tuple(each for each in told if each.endswith(_BEGINNING))
-        self._whole = frozenset(told)
+    def __init__(self, patterns: Sequence[str]) -> None:
+        self._prefixes = tuple(pattern for pattern in patterns if pattern.endswith(_NAMESPACE_ENDINGS))
+        self._full_names = frozenset(patterns)
 
     def __contains__(self, name: str) -> bool:
-        return name in self._whole or name.startswith(self._beginnings)
+        return name in self._full_names or name.startswith(self._prefixes)
 
 
 @cache
-def names(told: tuple[str, ...]) -> Names:
-    return Names(told)
+def build_name_set(patterns: tuple[str, ...]) -> NameSet:
+    return NameSet(patterns)
 
 
-def text(value: Value, *, max_length: int = MAX_TEXT_LENGTH) -> str:
+def clean_text(value: Value, *, max_length: int = MAX_TEXT_LENGTH) -> str:
     """Return a value as text the database accepts: limited in length, without NUL characters and lone surrogates."""
     if isinstance(value, bytes):
         value = value[: 4 * max_length].decode(errors="replace")
     if value is None or isinstance(value, list | dict) or (isinstance(value, int) and abs(value) >= 2**64):
         return ""
-    told = value.isoformat() if isinstance(value, datetime) else str(value)[:max_length]
-    return told.encode(errors="replace").decode(errors="replace").replace("\x00", "�").strip()
+    raw_text = value.isoformat() if isinstance(value, datetime) else str(value)[:max_length]
+    return raw_text.encode(errors="replace").decode(errors="replace").replace("\x00", "�").strip()
 
 
-def number(value: Value) -> int | None:
+def parse_integer(value: Value) -> int | None:
     """Return an integer from a number or its digits."""
     if isinstance(value, bool):
         return None
@@ -155,60 +157,60 @@ def number(value: Value) -> int | None:
         return int(value) if math.isfinite(value) and value == int(value) and abs(value) < 2**63 else None
     if isinstance(value, bytes):
         value = value[:30].decode(errors="replace")
-    told = value.strip() if isinstance(value, str) else ""
-    return int(told) if _DIGITS.fullmatch(told) else None
+    digits = value.strip() if isinstance(value, str) else ""
+    return int(digits) if _DIGITS.fullmatch(digits) else None
 
 
-def packed(value: Value, sizes: Sequence[int]) -> int | None:
+def unpack_integer(value: Value, sizes: Sequence[int]) -> int | None:
     """Decode a big-endian number of one of these sizes. Bytes that are all letters and digits are read as text."""
-    if isinstance(value, bytes) and len(value) in sizes and not _PRINTED.fullmatch(value):
+    if isinstance(value, bytes) and len(value) in sizes and not _PRINTABLE.fullmatch(value):
         return int.from_bytes(value, "big", signed=True)
-    return number(value)
+    return parse_integer(value)
 
 
-def count(value: Value) -> int | None:
+def parse_count(value: Value) -> int | None:
     """Return a value as a count."""
-    found = number(value)
-    return found if found is not None and 0 <= found < 2**31 else None
+    integer = parse_integer(value)
+    return integer if integer is not None and 0 <= integer < 2**31 else None
 
 
-def moment(value: Value) -> datetime | None:
+def parse_time(value: Value) -> datetime | None:
     """Parse a time: a datetime, ISO 8601, or seconds or milliseconds since 1970."""
     if isinstance(value, datetime):
         return value if value.tzinfo else value.replace(tzinfo=UTC)
-    if (since := number(value)) is not None:
-        seconds = since / 1_000 if since > 100_000_000_000 else since
+    if (timestamp := parse_integer(value)) is not None:
+        seconds = timestamp / 1_000 if timestamp > 100_000_000_000 else timestamp
         return EPOCH + timedelta(seconds=seconds) if 0 < seconds < LATEST_S else None
     try:
-        told = datetime.fromisoformat(text(value)[:40])
-        return (told if told.tzinfo else told.replace(tzinfo=UTC)).astimezone(UTC)
+        parsed_time = datetime.fromisoformat(clean_text(value)[:40])
+        return (parsed_time if parsed_time.tzinfo else parsed_time.replace(tzinfo=UTC)).astimezone(UTC)
     except (ValueError, OverflowError):
         return None
 
 
-def position(partition: int | None, offset: int | None) -> str:
+def format_position(partition: int | None, offset: int | None) -> str:
     """Describe the partition and offset, as far as they are known."""
-    told = (("partition", partition), ("offset", offset))
-    return joined(*(f"{name} {value}" for name, value in told if value is not None))
+    parts = (("partition", partition), ("offset", offset))
+    return join_parts(*(f"{name} {value}" for name, value in parts if value is not None))
 
 
-def details(*told: tuple[str, Detail | None]) -> dict[str, Detail]:
+def build_details(*pairs: tuple[str, Detail | None]) -> dict[str, Detail]:
     """Return the details that have a value."""
-    return {name: value for name, value in told if value is not None and value != ""}
+    return {name: value for name, value in pairs if value is not None and value != ""}
 
 
-def joined(*parts: str) -> str:
-    return ", ".join(each for each in parts if each)
+def join_parts(*parts: str) -> str:
+    return ", ".join(part for part in parts if part)
 
 
-def first_line(stack: str) -> tuple[str, str]:
+def parse_first_line(stack: str) -> tuple[str, str]:
     """Return the class and message from the first line of a stack trace."""
     line = stack.partition("\n")[0].strip()
-    name, _, said = line.partition(":")
-    return (name.strip(), said.strip()) if re.fullmatch(r"[\w.$]{1,300}", name.strip()) else ("", line)
+    name, _, message = line.partition(":")
+    return (name.strip(), message.strip()) if re.fullmatch(r"[\w.$]{1,300}", name.strip()) else ("", line)
 
 
-def inner(name: str, cause: str) -> str:
+def unwrap_error_class(name: str, cause: str) -> str:
     """Return the class of an error, or of its cause if the error only wraps another."""
     return cause if cause and (not name or is_wrapper(name)) else name
 
@@ -217,16 +219,16 @@ def is_wrapper(name: str) -> bool:
     return name.rpartition(".")[2] in WRAPPERS
 
 
-def cause(stack: str) -> tuple[str, str]:
+def parse_cause(stack: str) -> tuple[str, str]:
     """Return the class and message from a Java stack trace, ignoring exceptions that only wrap another."""
-    told = first_line(stack)
+    error = parse_first_line(stack)
     lines = (line for line in stack.splitlines() if line.startswith("Caused by: "))
-    while is_wrapper(told[0]) and (line := next(lines, "")):
-        found = first_line(line.removeprefix("Caused by: "))
-        told = found if found[0] else told
-    return told
+    while is_wrapper(error[0]) and (line := next(lines, "")):
+        next_error = parse_first_line(line.removeprefix("Caused by: "))
+        error = next_error if next_error[0] else error
+    return error
 
 
-def tables(value: Value, *, limit: int = 50) -> Sequence[dict[str, Value]]:
+def list_tables(value: Value, *, limit: int = 50) -> Sequence[dict[str, Value]]:
     """Return the tables in a list, such as the entries of RabbitMQ's x-death."""
-    return [each for each in value[:limit] if isinstance(each, dict)] if isinstance(value, list) else []
+    return [entry for entry in value[:limit] if isinstance(entry, dict)] if isinstance(value, list) else []

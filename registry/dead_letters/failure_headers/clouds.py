@@ -3,82 +3,87 @@
 import base64
 import binascii
 
-from .base import Death, Family, Fields, count, details, text
+from .base import Failure, Family, HeaderFields, build_details, clean_text, parse_count
 
 PUBSUB = "CloudPubSubDeadLetterSource"
-TOLD_BY_PUBSUB = ("DeliveryCount", "Subscription", "SubscriptionProject", "TopicPublishTime", "DeliveryErrorMessage")
-SIGNS_OF_SQS = ("approximatereceivecount", "deadletterqueuesourcearn")
+PUBSUB_SUFFIXES = ("DeliveryCount", "Subscription", "SubscriptionProject", "TopicPublishTime", "DeliveryErrorMessage")
+SQS_IDENTIFYING_NAMES = ("approximatereceivecount", "deadletterqueuesourcearn")
 MAX_DATA = 8_000
 
 
-def _azure(of: Fields) -> Death:
-    return Death(
-        reason=of.text("DeadLetterReason"),
-        message=of.text("DeadLetterErrorDescription"),
-        origin=of.text("DeadLetterSource"),
+def _parse_azure(fields: HeaderFields) -> Failure:
+    return Failure(
+        reason=fields.text("DeadLetterReason"),
+        message=fields.text("DeadLetterErrorDescription"),
+        origin=fields.text("DeadLetterSource"),
     )
 
 
-def _sqs(of: Fields) -> Death:
+def _parse_sqs(fields: HeaderFields) -> Failure:
     """SQS doesn't record a reason. If it didn't move the message itself, only the registry has received it."""
-    source = of.text("DeadLetterQueueSourceArn", "sqs:DeadLetterQueueSourceArn")
-    received = count(of.value("ApproximateReceiveCount", "sqs:ApproximateReceiveCount"))
-    return Death(
+    source = fields.text("DeadLetterQueueSourceArn", "sqs:DeadLetterQueueSourceArn")
+    receive_count = parse_count(fields.value("ApproximateReceiveCount", "sqs:ApproximateReceiveCount"))
+    return Failure(
         origin=source.rpartition(":")[2],
-        attempts=received - 1 if received and source else None,
+        attempts=receive_count - 1 if receive_count and source else None,
         # By SQS's own clock. SQS doesn't record when it moved a message.
-        sent_at=of.moment("sqs:SentTimestamp", "SentTimestamp"),
-        details=details(
-            ("First received", of.moment("sqs:ApproximateFirstReceiveTimestamp", "ApproximateFirstReceiveTimestamp")),
-            ("Received, with our looks", received),
-            ("Sender", of.text("sqs:SenderId", "SenderId")),
-            ("Message group", of.text("sqs:MessageGroupId", "MessageGroupId")),
-            ("Deduplication id", of.text("sqs:MessageDeduplicationId", "MessageDeduplicationId")),
-            ("Sequence number", of.text("sqs:SequenceNumber", "SequenceNumber")),
+        sent_at=fields.moment("sqs:SentTimestamp", "SentTimestamp"),
+        details=build_details(
+            (
+                "First received",
+                fields.moment("sqs:ApproximateFirstReceiveTimestamp", "ApproximateFirstReceiveTimestamp"),
+            ),
+            ("Received, with our looks", receive_count),
+            ("Sender", fields.text("sqs:SenderId", "SenderId")),
+            ("Message group", fields.text("sqs:MessageGroupId", "MessageGroupId")),
+            ("Deduplication id", fields.text("sqs:MessageDeduplicationId", "MessageDeduplicationId")),
+            ("Sequence number", fields.text("sqs:SequenceNumber", "SequenceNumber")),
         ),
     )
 
 
-def _pubsub(of: Fields) -> Death:
-    project, subscription = of.text(f"{PUBSUB}SubscriptionProject"), of.text(f"{PUBSUB}Subscription")
-    return Death(
-        message=of.text(f"{PUBSUB}DeliveryErrorMessage"),
-        origin="/".join(each for each in (project, subscription) if each),
-        attempts=count(of.value(f"{PUBSUB}DeliveryCount")),
+def _parse_pubsub(fields: HeaderFields) -> Failure:
+    project, subscription = fields.text(f"{PUBSUB}SubscriptionProject"), fields.text(f"{PUBSUB}Subscription")
+    return Failure(
+        message=fields.text(f"{PUBSUB}DeliveryErrorMessage"),
+        origin="/".join(part for part in (project, subscription) if part),
+        attempts=parse_count(fields.value(f"{PUBSUB}DeliveryCount")),
         consumer=subscription,
-        sent_at=of.moment(f"{PUBSUB}TopicPublishTime"),
+        sent_at=fields.moment(f"{PUBSUB}TopicPublishTime"),
     )
 
 
-def _knative(of: Fields) -> Death:
+def _parse_knative(fields: HeaderFields) -> Failure:
     names = ("knativeerrordata", "ce_knativeerrordata", "ce-knativeerrordata")
-    code = of.text("knativeerrorcode", "ce_knativeerrorcode", "ce-knativeerrorcode")
-    return Death(
+    code = fields.text("knativeerrorcode", "ce_knativeerrorcode", "ce-knativeerrorcode")
+    return Failure(
         reason=f"HTTP {code}" if code else "",
-        message=_decoded(of.text(*names, max_length=MAX_DATA)),
-        consumer=of.text("knativeerrordest", "ce_knativeerrordest", "ce-knativeerrordest"),
+        message=_decode_base64(fields.text(*names, max_length=MAX_DATA)),
+        consumer=fields.text("knativeerrordest", "ce_knativeerrordest", "ce-knativeerrordest"),
     )
 
 
-def _decoded(told: str) -> str:
+def _decode_base64(encoded_text: str) -> str:
     try:
-        return text(base64.b64decode(told, validate=True).decode()) if told else ""
+        return clean_text(base64.b64decode(encoded_text, validate=True).decode()) if encoded_text else ""
     except (binascii.Error, ValueError):
-        return told[:2_000]
+        return encoded_text[:2_000]
 
 
 FAMILIES = (
-    Family("Azure Service Bus", ("deadletterreason", "deadlettererrordescription", "deadlettersource"), _azure),
+    Family("Azure Service Bus", ("deadletterreason", "deadlettererrordescription", "deadlettersource"), _parse_azure),
     Family(
         "Knative",
-        tuple(f"{binding}knativeerror{each}" for binding in ("", "ce_", "ce-") for each in ("dest", "code", "data")),
-        _knative,
+        tuple(
+            f"{binding}knativeerror{suffix}" for binding in ("", "ce_", "ce-") for suffix in ("dest", "code", "data")
+        ),
+        _parse_knative,
     ),
-    Family("Google Pub/Sub", tuple(f"{PUBSUB}{each}".lower() for each in TOLD_BY_PUBSUB), _pubsub),
+    Family("Google Pub/Sub", tuple(f"{PUBSUB}{suffix}".lower() for suffix in PUBSUB_SUFFIXES), _parse_pubsub),
     Family(
         "Amazon SQS",
         ("sqs:", "approximatereceivecount", "approximatefirstreceivetimestamp", "deadletterqueuesourcearn"),
-        _sqs,
-        signs=tuple(f"{space}{each}" for space in ("", "sqs:") for each in SIGNS_OF_SQS),
+        _parse_sqs,
+        identifying_names=tuple(f"{prefix}{name}" for prefix in ("", "sqs:") for name in SQS_IDENTIFYING_NAMES),
     ),
 )

@@ -6,15 +6,15 @@ from datetime import UTC, datetime
 from .base import (
     MAX_STACK_LENGTH,
     MAX_TEXT_LENGTH,
-    Death,
+    Failure,
     Family,
-    Fields,
-    count,
-    details,
-    first_line,
-    inner,
+    HeaderFields,
+    build_details,
     is_wrapper,
-    moment,
+    parse_count,
+    parse_first_line,
+    parse_time,
+    unwrap_error_class,
 )
 
 BUS, INFO = "NServiceBus.", "NServiceBus.ExceptionInfo."
@@ -22,92 +22,92 @@ _EXCEPTION = re.compile(r"\b([A-Za-z_][\w.+`]{0,200}Exception)(?: \([^)\n]{0,100
 _WIRE_FORMAT = re.compile(r"(\d{4}-\d\d-\d\d) (\d\d:\d\d:\d\d):(\d{6}) Z", re.ASCII)
 
 
-def _nservicebus(of: Fields) -> Death:
-    retries = count(of.value(f"{BUS}Retries"))
-    return Death(
-        error_class=inner(of.text(f"{INFO}ExceptionType"), of.text(f"{INFO}InnerExceptionType")),
-        message=of.text(f"{INFO}Message"),
-        origin=of.text(f"{BUS}FailedQ"),
-        died_at=_wire_moment(of.text(f"{BUS}TimeOfFailure")),
+def _parse_nservicebus(fields: HeaderFields) -> Failure:
+    retries = parse_count(fields.value(f"{BUS}Retries"))
+    return Failure(
+        error_class=unwrap_error_class(fields.text(f"{INFO}ExceptionType"), fields.text(f"{INFO}InnerExceptionType")),
+        message=fields.text(f"{INFO}Message"),
+        origin=fields.text(f"{BUS}FailedQ"),
+        died_at=_parse_wire_time(fields.text(f"{BUS}TimeOfFailure")),
         # Delayed retries follow a first attempt. The number of immediate retries before each of them isn't recorded.
-        attempts=count(retries + 1) if retries is not None else None,
-        stack=of.text(f"{INFO}StackTrace", max_length=MAX_STACK_LENGTH),
-        consumer=of.text(f"{BUS}ProcessingEndpoint"),
-        sent_at=_wire_moment(of.text(f"{BUS}TimeSent")),
+        attempts=parse_count(retries + 1) if retries is not None else None,
+        stack=fields.text(f"{INFO}StackTrace", max_length=MAX_STACK_LENGTH),
+        consumer=fields.text(f"{BUS}ProcessingEndpoint"),
+        sent_at=_parse_wire_time(fields.text(f"{BUS}TimeSent")),
         # The header lists several types, the most derived first, each with its assembly.
-        event_type=of.text(f"{BUS}EnclosedMessageTypes").partition(";")[0],
-        details=details(
-            ("Thrown in", of.text(f"{INFO}Source")),
-            ("Help", of.text(f"{INFO}HelpLink")),
-            ("Machine", of.text(f"{BUS}ProcessingMachine")),
-            ("Sent by", of.text(f"{BUS}OriginatingEndpoint")),
-            ("Sent from machine", of.text(f"{BUS}OriginatingMachine")),
-            ("Message id", of.text(f"{BUS}MessageId")),
-            ("Correlation id", of.text(f"{BUS}CorrelationId")),
-            ("Conversation id", of.text(f"{BUS}ConversationId")),
-            ("Caused by message", of.text(f"{BUS}RelatedTo")),
-            ("Intent", of.text(f"{BUS}MessageIntent")),
-            ("Content type", of.text(f"{BUS}ContentType")),
+        event_type=fields.text(f"{BUS}EnclosedMessageTypes").partition(";")[0],
+        details=build_details(
+            ("Thrown in", fields.text(f"{INFO}Source")),
+            ("Help", fields.text(f"{INFO}HelpLink")),
+            ("Machine", fields.text(f"{BUS}ProcessingMachine")),
+            ("Sent by", fields.text(f"{BUS}OriginatingEndpoint")),
+            ("Sent from machine", fields.text(f"{BUS}OriginatingMachine")),
+            ("Message id", fields.text(f"{BUS}MessageId")),
+            ("Correlation id", fields.text(f"{BUS}CorrelationId")),
+            ("Conversation id", fields.text(f"{BUS}ConversationId")),
+            ("Caused by message", fields.text(f"{BUS}RelatedTo")),
+            ("Intent", fields.text(f"{BUS}MessageIntent")),
+            ("Content type", fields.text(f"{BUS}ContentType")),
         )
-        | of.under(f"{INFO}Data.", "Data")
-        | of.under("ServiceControl.", "ServiceControl"),
+        | fields.get_namespace(f"{INFO}Data.", "Data")
+        | fields.get_namespace("ServiceControl.", "ServiceControl"),
     )
 
 
-def _masstransit(of: Fields) -> Death:
-    retries = count(of.value("MT-Fault-RetryCount"))
-    redeliveries = count(of.value("MT-Fault-RedeliveryCount", "MT-Redelivery-Count"))
-    is_told = retries is not None or redeliveries is not None
-    return Death(
-        reason=of.text("MT-Reason"),
-        error_class=of.text("MT-Fault-ExceptionType"),
-        message=of.text("MT-Fault-Message"),
-        origin=of.text("MT-Fault-InputAddress"),
-        died_at=of.moment("MT-Fault-Timestamp"),
+def _parse_masstransit(fields: HeaderFields) -> Failure:
+    retries = parse_count(fields.value("MT-Fault-RetryCount"))
+    redeliveries = parse_count(fields.value("MT-Fault-RedeliveryCount", "MT-Redelivery-Count"))
+    has_counts = retries is not None or redeliveries is not None
+    return Failure(
+        reason=fields.text("MT-Reason"),
+        error_class=fields.text("MT-Fault-ExceptionType"),
+        message=fields.text("MT-Fault-Message"),
+        origin=fields.text("MT-Fault-InputAddress"),
+        died_at=fields.moment("MT-Fault-Timestamp"),
         # Each delivery has one attempt and its retries. Only the last delivery's retries are recorded.
-        attempts=count(((retries or 0) + 1) * ((redeliveries or 0) + 1)) if is_told else None,
-        stack=of.text("MT-Fault-StackTrace", max_length=MAX_STACK_LENGTH),
-        consumer=of.text("MT-Fault-ConsumerType"),
-        event_type=of.text("MT-Fault-MessageType", "MT-MessageType").partition(";")[0],
-        details=details(
-            ("Original message id", of.text("MT-OriginalMessageId")),
-            ("Faults are sent to", of.text("MT-Fault-Address")),
+        attempts=parse_count(((retries or 0) + 1) * ((redeliveries or 0) + 1)) if has_counts else None,
+        stack=fields.text("MT-Fault-StackTrace", max_length=MAX_STACK_LENGTH),
+        consumer=fields.text("MT-Fault-ConsumerType"),
+        event_type=fields.text("MT-Fault-MessageType", "MT-MessageType").partition(";")[0],
+        details=build_details(
+            ("Original message id", fields.text("MT-OriginalMessageId")),
+            ("Faults are sent to", fields.text("MT-Fault-Address")),
         )
-        | of.under("MT-Host-", "Host"),
+        | fields.get_namespace("MT-Host-", "Host"),
     )
 
 
-def _rebus(of: Fields) -> Death:
-    stack = of.text("rbs2-error-details", max_length=MAX_STACK_LENGTH)
-    name, said = _thrown(stack)
-    return Death(
+def _parse_rebus(fields: HeaderFields) -> Failure:
+    stack = fields.text("rbs2-error-details", max_length=MAX_STACK_LENGTH)
+    name, message = _find_thrown_error(stack)
+    return Failure(
         error_class=name,
-        message=said,
-        origin=of.text("rbs2-source-queue"),
-        attempts=count(of.value("rbs2-delivery-count")),
+        message=message,
+        origin=fields.text("rbs2-source-queue"),
+        attempts=parse_count(fields.value("rbs2-delivery-count")),
         stack=stack,
-        sent_at=of.moment("rbs2-senttime"),
-        event_type=of.text("rbs2-msg-type"),
+        sent_at=fields.moment("rbs2-senttime"),
+        event_type=fields.text("rbs2-msg-type"),
     )
 
 
-def _thrown(details: str) -> tuple[str, str]:
+def _find_thrown_error(details: str) -> tuple[str, str]:
     """Return the class and message of the first error in Rebus's details that doesn't only wrap another."""
-    told = first_line(details)
-    for found in _EXCEPTION.finditer(details[:MAX_TEXT_LENGTH]):
-        told = found[1], details[found.end() : found.end() + MAX_TEXT_LENGTH].partition("\n")[0].strip()
-        if not is_wrapper(found[1]):
+    error = parse_first_line(details)
+    for match in _EXCEPTION.finditer(details[:MAX_TEXT_LENGTH]):
+        error = match[1], details[match.end() : match.end() + MAX_TEXT_LENGTH].partition("\n")[0].strip()
+        if not is_wrapper(match[1]):
             break
-    return told
+    return error
 
 
-def _wire_moment(told: str) -> datetime | None:
+def _parse_wire_time(time_text: str) -> datetime | None:
     """Parse NServiceBus's time format: 2026-11-04 08:11:52:123456 Z."""
-    found = _WIRE_FORMAT.fullmatch(told)
-    if found is None:
-        return moment(told)
+    match = _WIRE_FORMAT.fullmatch(time_text)
+    if match is None:
+        return parse_time(time_text)
     try:
-        return datetime.fromisoformat(f"{found[1]}T{found[2]}.{found[3]}").replace(tzinfo=UTC)
+        return datetime.fromisoformat(f"{match[1]}T{match[2]}.{match[3]}").replace(tzinfo=UTC)
     except ValueError:
         return None
 
@@ -120,8 +120,8 @@ FAMILIES = (
             *("nservicebus.retries", "nservicebus.retries.timestamp", "nservicebus.flretries"),
             *("servicecontrol.", "$.diagnostics.", "nservicebus.processingendpoint", "nservicebus.processingmachine"),
         ),
-        _nservicebus,
-        signs=("nservicebus.exceptioninfo.", "nservicebus.failedq", "nservicebus.timeoffailure"),
+        _parse_nservicebus,
+        identifying_names=("nservicebus.exceptioninfo.", "nservicebus.failedq", "nservicebus.timeoffailure"),
     ),
     # MT-Fault-Address isn't owned: the producer sets it to say where faults are sent.
     Family(
@@ -131,8 +131,14 @@ FAMILIES = (
             *("mt-fault-timestamp", "mt-fault-inputaddress", "mt-fault-consumertype", "mt-fault-messagetype"),
             *("mt-fault-retrycount", "mt-fault-redeliverycount", "mt-host-"),
         ),
-        _masstransit,
-        signs=("mt-reason", "mt-redelivery-count", "mt-fault-exceptiontype", "mt-fault-message", "mt-fault-retrycount"),
+        _parse_masstransit,
+        identifying_names=(
+            "mt-reason",
+            "mt-redelivery-count",
+            "mt-fault-exceptiontype",
+            "mt-fault-message",
+            "mt-fault-retrycount",
+        ),
     ),
-    Family("Rebus", ("rbs2-error-details", "rbs2-source-queue", "rbs2-delivery-count"), _rebus),
+    Family("Rebus", ("rbs2-error-details", "rbs2-source-queue", "rbs2-delivery-count"), _parse_rebus),
 )

@@ -4,9 +4,9 @@ import hashlib
 import re
 
 MAX_LENGTH = 300
-LOOKED_AT = 2_000
+MAX_COMPARED_LENGTH = 2_000
 """The number of characters of an error message that are compared. Later ones rarely distinguish errors."""
-_DIFFERENT = re.compile(
+_VARIABLE_PART = re.compile(
     r"""
       (?P<kept>  # Status codes, error codes and the names of fields are what tells causes apart.
           \b(?:http(?:/\d(?:\.\d)?)?|status(?:[ _]?code)?)[ :=]{1,3}[1-5]\d\d\b(?![.,-]\d)
@@ -27,25 +27,25 @@ _DIFFERENT = re.compile(
 )
 
 
-def normalised(message: str) -> str:
+def normalize(message: str) -> str:
     """Return the message with placeholders such as <uuid>, <n> and <time> for variable parts, limited in length.
 
     Normalizing is repeated until nothing changes, because a replacement may reveal another variable part.
     """
-    kept, found = "", _without_cases(message[:LOOKED_AT])
-    while found != kept:
-        kept, found = found, _without_cases(found)
-    return kept
+    previous, current = "", _replace_variable_parts(message[:MAX_COMPARED_LENGTH])
+    while current != previous:
+        previous, current = current, _replace_variable_parts(current)
+    return previous
 
 
-def group_key(error_class: str, reason: str, message: str) -> str:
+def compute_group_key(error_class: str, reason: str, message: str) -> str:
     """Return the same key for failures with the same cause: by the error class (or else the reason) and the normalized
     message.
     """
-    told = "\0".join((error_class or normalised(reason), normalised(message)))
-    return hashlib.sha256(told.encode(errors="surrogatepass")).hexdigest()[:32]
+    content = "\0".join((error_class or normalize(reason), normalize(message)))
+    return hashlib.sha256(content.encode(errors="surrogatepass")).hexdigest()[:32]
 
 
-def _without_cases(message: str) -> str:
+def _replace_variable_parts(message: str) -> str:
     line = " ".join(message.split())
-    return _DIFFERENT.sub(lambda found: found["kept"] or f"<{found.lastgroup}>", line)[:MAX_LENGTH].strip()
+    return _VARIABLE_PART.sub(lambda match: match["kept"] or f"<{match.lastgroup}>", line)[:MAX_LENGTH].strip()

@@ -6,9 +6,9 @@ from dataclasses import dataclass
 from itertools import zip_longest
 from urllib.parse import unquote
 
-from registry.dead_letters.brokers.base import ATTEMPT, Headers, Value, text_of
+from registry.dead_letters.brokers.base import ATTEMPT, Headers, Value, to_text
 
-from .base import WHOLE, Fields, count, packed, tables, text
+from .base import INT_SIZE, HeaderFields, clean_text, list_tables, parse_count, unpack_integer
 
 
 @dataclass(frozen=True, slots=True)
@@ -88,7 +88,7 @@ def read_hops(headers: Headers, broker_kind: str) -> list[Hop]:
     """Return the places in which the message failed, the most reliable first: what this broker recorded, what libraries
     and other brokers recorded, then expiries. Within each of these, the latest failure is first.
     """
-    fields = Fields(headers)
+    fields = HeaderFields(headers)
     values: dict[str, list[Value]] = {}
     for name, value in headers:
         values.setdefault(name.lower(), []).append(value)
@@ -114,42 +114,45 @@ def _read_origin_headers(values: dict[str, list[Value]], origin_headers: tuple[O
         pairs = list(zip_longest(names, partitions))
         if not header.is_newest_first:
             pairs.reverse()
-        hops += [Hop(header.parse(text(name)), count(packed(partition, WHOLE))) for name, partition in pairs]
+        hops += [
+            Hop(header.parse(clean_text(name)), parse_count(unpack_integer(partition, INT_SIZE)))
+            for name, partition in pairs
+        ]
     return [hop for hop in hops if hop.name]
 
 
-def _read_rabbitmq(fields: Fields) -> list[Hop]:
-    deaths = tables(fields.value("x-death", "x-opt-deaths"))
-    if not deaths:
-        deaths = [_read_summary(fields, prefix) for prefix in ("x-last-death-", "x-first-death-")]
-    return [_read_death(death) for death in deaths if text(death.get("queue"))]
+def _read_rabbitmq(fields: HeaderFields) -> list[Hop]:
+    entries = list_tables(fields.value("x-death", "x-opt-deaths"))
+    if not entries:
+        entries = [_read_summary(fields, prefix) for prefix in ("x-last-death-", "x-first-death-")]
+    return [_read_failure_entry(entry) for entry in entries if clean_text(entry.get("queue"))]
 
 
-def _read_summary(fields: Fields, prefix: str) -> dict[str, Value]:
+def _read_summary(fields: HeaderFields, prefix: str) -> dict[str, Value]:
     return {name: fields.value(prefix + name) for name in ("queue", "exchange", "reason")}
 
 
-def _read_death(death: dict[str, Value]) -> Hop:
-    exchange, keys = death.get("exchange"), death.get("routing-keys")
+def _read_failure_entry(entry: dict[str, Value]) -> Hop:
+    exchange, keys = entry.get("exchange"), entry.get("routing-keys")
     return Hop(
-        name=text(death.get("queue")),
-        exchange=None if exchange is None else text(exchange),
-        routing_keys=tuple(map(text_of, keys)) if isinstance(keys, list) else (),
-        is_expiry=text(death.get("reason")) == "expired",
+        name=clean_text(entry.get("queue")),
+        exchange=None if exchange is None else clean_text(exchange),
+        routing_keys=tuple(map(to_text, keys)) if isinstance(keys, list) else (),
+        is_expiry=clean_text(entry.get("reason")) == "expired",
     )
 
 
-def _read_spring_amqp(fields: Fields) -> list[Hop]:
+def _read_spring_amqp(fields: HeaderFields) -> list[Hop]:
     exchange, key = fields.value("x-original-exchange"), fields.value("x-original-routingkey")
     if exchange is None and key is None:
         return []
-    keys = () if key is None else (text_of(key),)
+    keys = () if key is None else (to_text(key),)
     # In the default exchange the routing key is the queue's name, except after a redrive, which keeps the original key.
-    names_queue = not text(exchange) and ATTEMPT not in fields.names
-    return [Hop(name=text(key) if names_queue else "", exchange=text(exchange), routing_keys=keys)]
+    names_queue = not clean_text(exchange) and ATTEMPT not in fields.names
+    return [Hop(name=clean_text(key) if names_queue else "", exchange=clean_text(exchange), routing_keys=keys)]
 
 
-def _read_advisory(fields: Fields) -> list[Hop]:
+def _read_advisory(fields: HeaderFields) -> list[Hop]:
     stream, subject = fields.text("nats:stream"), fields.text("nats:subject")
     if not stream or not subject or subject.startswith("$JS."):
         return []

@@ -4,22 +4,22 @@ from collections.abc import Sequence
 from datetime import datetime
 
 from .base import (
-    ANY,
-    LONG,
+    ANY_SIZE,
+    BYTE_SIZE,
+    INT_SIZE,
+    LONG_SIZE,
     MAX_NAME_LENGTH,
     MAX_STACK_LENGTH,
-    ONE,
-    WHOLE,
-    Death,
+    Failure,
     Family,
-    Fields,
-    count,
-    details,
-    first_line,
-    inner,
-    moment,
-    number,
-    position,
+    HeaderFields,
+    build_details,
+    format_position,
+    parse_count,
+    parse_first_line,
+    parse_integer,
+    parse_time,
+    unwrap_error_class,
 )
 
 CONNECT, STREAMS, SHARED = "__connect.errors.", "__streams.errors.", "__dlq.errors."
@@ -27,153 +27,171 @@ DELAYED = "delayed-retry-"
 DEAD, RETRY, BINDER = "kafka_dlt-original-", "kafka_original-", "x-original-"
 CLOCKS = {"CreateTime": "its producer", "LogAppendTime": "the broker"}
 PACKED: dict[str, Sequence[int]] = {
-    **{f"{each}partition": WHOLE for each in (DEAD, RETRY, BINDER)},
-    **{f"{each}{told}": LONG for each in (DEAD, RETRY, BINDER) for told in ("offset", "timestamp")},
-    "kafka_deliveryattempt": WHOLE,
-    "retry_topic-attempts": (*ONE, *WHOLE),
-    "retry_topic-backoff-timestamp": ANY,
-    "retry_topic-original-timestamp": ANY,
+    **{f"{prefix}partition": INT_SIZE for prefix in (DEAD, RETRY, BINDER)},
+    **{f"{prefix}{suffix}": LONG_SIZE for prefix in (DEAD, RETRY, BINDER) for suffix in ("offset", "timestamp")},
+    "kafka_deliveryattempt": INT_SIZE,
+    "retry_topic-attempts": (*BYTE_SIZE, *INT_SIZE),
+    "retry_topic-backoff-timestamp": ANY_SIZE,
+    "retry_topic-original-timestamp": ANY_SIZE,
 }
 """The headers in which Spring encodes numbers as bytes, with their sizes. All other Kafka libraries write digits."""
 
 
-def _connect(of: Fields) -> Death:
-    return Death(
-        reason=of.text(f"{CONNECT}stage"),
-        error_class=of.text(f"{CONNECT}exception.class.name"),
-        message=of.text(f"{CONNECT}exception.message"),
-        origin=of.text(f"{CONNECT}topic"),
-        stack=of.text(f"{CONNECT}exception.stacktrace", max_length=MAX_STACK_LENGTH),
-        consumer=of.text(f"{CONNECT}connector.name"),
-        details=details(
-            ("Connector's task", of.text(f"{CONNECT}task.id")), ("Failed in", of.text(f"{CONNECT}class.name"))
+def _parse_connect(fields: HeaderFields) -> Failure:
+    return Failure(
+        reason=fields.text(f"{CONNECT}stage"),
+        error_class=fields.text(f"{CONNECT}exception.class.name"),
+        message=fields.text(f"{CONNECT}exception.message"),
+        origin=fields.text(f"{CONNECT}topic"),
+        stack=fields.text(f"{CONNECT}exception.stacktrace", max_length=MAX_STACK_LENGTH),
+        consumer=fields.text(f"{CONNECT}connector.name"),
+        details=build_details(
+            ("Connector's task", fields.text(f"{CONNECT}task.id")), ("Failed in", fields.text(f"{CONNECT}class.name"))
         ),
-        origin_position=position(number(of.value(f"{CONNECT}partition")), number(of.value(f"{CONNECT}offset"))),
+        origin_position=format_position(
+            parse_integer(fields.value(f"{CONNECT}partition")), parse_integer(fields.value(f"{CONNECT}offset"))
+        ),
     )
 
 
-def _share_group(of: Fields) -> Death:
+def _parse_share_group(fields: HeaderFields) -> Failure:
     """Read the headers of Kafka's share groups. Kafka copies key and value if configured to, and never the headers."""
-    others = [each for each in of.names if not each.startswith((SHARED, "kafka:", "x-registry-"))]
-    return Death(
-        details=details(("Not copied", "" if others else "the headers of the record")),
-        reason=of.text(f"{SHARED}message"),
-        origin=of.text(f"{SHARED}topic"),
-        attempts=count(of.value(f"{SHARED}delivery.count")),
-        consumer=of.text(f"{SHARED}group"),
-        origin_position=position(number(of.value(f"{SHARED}partition")), number(of.value(f"{SHARED}offset"))),
-    )
-
-
-def _streams(of: Fields) -> Death:
-    # The header contains the class, with or without a message after it.
-    name, said = first_line(of.text(f"{STREAMS}exception"))
-    return Death(
-        error_class=name or said,
-        message=of.text(f"{STREAMS}message") or (said if name else ""),
-        origin=of.text(f"{STREAMS}topic"),
-        stack=of.text(f"{STREAMS}stacktrace", max_length=MAX_STACK_LENGTH),
-        origin_position=position(number(of.value(f"{STREAMS}partition")), number(of.value(f"{STREAMS}offset"))),
-    )
-
-
-def _spring_dead(of: Fields) -> Death:
-    return _spring(of, DEAD, "kafka_dlt-exception-", "kafka_dlt-key-exception-")
-
-
-def _spring_retry(of: Fields) -> Death:
-    return _spring(of, RETRY, "kafka_exception-", "kafka_key-exception-")
-
-
-def _spring(of: Fields, original: str, failed: str, key_failed: str) -> Death:
-    """Read what both Spring libraries write. If only the key could not be deserialized, use that error."""
-    told, other = (failed, key_failed) if _failed(of, failed) else (key_failed, "")
-    return Death(
-        error_class=inner(of.text(f"{told}fqcn"), of.text(f"{told}cause-fqcn")),
-        message=of.text(f"{told}message"),
-        origin=of.text(f"{original}topic"),
-        attempts=_tries(of),
-        stack=of.text(f"{told}stacktrace", max_length=MAX_STACK_LENGTH),
-        consumer=of.text(f"{original}consumer-group"),
-        origin_position=_position(of, original),
-        sent_at=_moment(of, "retry_topic-original-timestamp") or _moment(of, f"{original}timestamp"),
-        details=details(
-            ("Error of the key", _error(of, other)),
-            ("Sent, by the clock of", _clock(of, f"{original}timestamp-type")),
-            ("Next try was due", _moment(of, "retry_topic-backoff-timestamp")),
+    others = [name for name in fields.names if not name.startswith((SHARED, "kafka:", "x-registry-"))]
+    return Failure(
+        details=build_details(("Not copied", "" if others else "the headers of the record")),
+        reason=fields.text(f"{SHARED}message"),
+        origin=fields.text(f"{SHARED}topic"),
+        attempts=parse_count(fields.value(f"{SHARED}delivery.count")),
+        consumer=fields.text(f"{SHARED}group"),
+        origin_position=format_position(
+            parse_integer(fields.value(f"{SHARED}partition")), parse_integer(fields.value(f"{SHARED}offset"))
         ),
     )
 
 
-def _failed(of: Fields, begun: str) -> bool:
-    return any(of.text(f"{begun}{each}") for each in ("fqcn", "message", "stacktrace"))
+def _parse_streams(fields: HeaderFields) -> Failure:
+    # The header contains the class, with or without a message after it.
+    name, message = parse_first_line(fields.text(f"{STREAMS}exception"))
+    return Failure(
+        error_class=name or message,
+        message=fields.text(f"{STREAMS}message") or (message if name else ""),
+        origin=fields.text(f"{STREAMS}topic"),
+        stack=fields.text(f"{STREAMS}stacktrace", max_length=MAX_STACK_LENGTH),
+        origin_position=format_position(
+            parse_integer(fields.value(f"{STREAMS}partition")), parse_integer(fields.value(f"{STREAMS}offset"))
+        ),
+    )
 
 
-def _error(of: Fields, begun: str) -> str:
-    told = (of.text(f"{begun}fqcn"), of.text(f"{begun}message")) if begun else ()
-    return ": ".join(each for each in told if each)
+def _parse_spring_dead_letter(fields: HeaderFields) -> Failure:
+    return _parse_spring(fields, DEAD, "kafka_dlt-exception-", "kafka_dlt-key-exception-")
 
 
-def _moment(of: Fields, name: str) -> datetime | None:
-    return moment(of.packed(name, PACKED))
+def _parse_spring_retry(fields: HeaderFields) -> Failure:
+    return _parse_spring(fields, RETRY, "kafka_exception-", "kafka_key-exception-")
 
 
-def _clock(of: Fields, name: str) -> str:
+def _parse_spring(fields: HeaderFields, original: str, error_prefix: str, key_error_prefix: str) -> Failure:
+    """Read what both Spring libraries write. If only the key could not be deserialized, use that error."""
+    prefix, other_prefix = (
+        (error_prefix, key_error_prefix) if _has_error(fields, error_prefix) else (key_error_prefix, "")
+    )
+    return Failure(
+        error_class=unwrap_error_class(fields.text(f"{prefix}fqcn"), fields.text(f"{prefix}cause-fqcn")),
+        message=fields.text(f"{prefix}message"),
+        origin=fields.text(f"{original}topic"),
+        attempts=_count_attempts(fields),
+        stack=fields.text(f"{prefix}stacktrace", max_length=MAX_STACK_LENGTH),
+        consumer=fields.text(f"{original}consumer-group"),
+        origin_position=_read_position(fields, original),
+        sent_at=_read_time(fields, "retry_topic-original-timestamp") or _read_time(fields, f"{original}timestamp"),
+        details=build_details(
+            ("Error of the key", _describe_error(fields, other_prefix)),
+            ("Sent, by the clock of", _describe_clock(fields, f"{original}timestamp-type")),
+            ("Next try was due", _read_time(fields, "retry_topic-backoff-timestamp")),
+        ),
+    )
+
+
+def _has_error(fields: HeaderFields, prefix: str) -> bool:
+    return any(fields.text(f"{prefix}{suffix}") for suffix in ("fqcn", "message", "stacktrace"))
+
+
+def _describe_error(fields: HeaderFields, prefix: str) -> str:
+    parts = (fields.text(f"{prefix}fqcn"), fields.text(f"{prefix}message")) if prefix else ()
+    return ": ".join(part for part in parts if part)
+
+
+def _read_time(fields: HeaderFields, name: str) -> datetime | None:
+    return parse_time(fields.get_packed(name, PACKED))
+
+
+def _describe_clock(fields: HeaderFields, name: str) -> str:
     """Describe which clock set the timestamp."""
-    return CLOCKS.get(told := of.text(name, max_length=MAX_NAME_LENGTH), told)
+    return CLOCKS.get(clock_type := fields.text(name, max_length=MAX_NAME_LENGTH), clock_type)
 
 
-def _cloud_stream(of: Fields) -> Death:
-    stack = of.text("x-exception-stacktrace", max_length=MAX_STACK_LENGTH)
-    return Death(
-        error_class=of.text("x-exception-fqcn") or first_line(stack)[0],
-        message=of.text("x-exception-message"),
-        origin=of.text("x-original-topic"),
+def _parse_cloud_stream(fields: HeaderFields) -> Failure:
+    stack = fields.text("x-exception-stacktrace", max_length=MAX_STACK_LENGTH)
+    return Failure(
+        error_class=fields.text("x-exception-fqcn") or parse_first_line(stack)[0],
+        message=fields.text("x-exception-message"),
+        origin=fields.text("x-original-topic"),
         stack=stack,
-        origin_position=_position(of, BINDER),
-        sent_at=_moment(of, f"{BINDER}timestamp"),
-        details=details(("Sent, by the clock of", _clock(of, f"{BINDER}timestamp-type"))),
+        origin_position=_read_position(fields, BINDER),
+        sent_at=_read_time(fields, f"{BINDER}timestamp"),
+        details=build_details(("Sent, by the clock of", _describe_clock(fields, f"{BINDER}timestamp-type"))),
     )
 
 
-def _smallrye(told: Fields) -> Death:
-    of = told.first_written()
-    return Death(
-        error_class=inner(of.text("dead-letter-exception-class-name"), of.text("dead-letter-cause-class-name")),
-        message=of.text("dead-letter-reason", "dead-letter-cause"),
-        details=details(("Cause", _cause(of))),
-        origin=of.text("dead-letter-topic"),
-        origin_position=position(number(of.value("dead-letter-partition")), number(of.value("dead-letter-offset"))),
+def _parse_smallrye(all_fields: HeaderFields) -> Failure:
+    fields = all_fields.prefer_first()
+    return Failure(
+        error_class=unwrap_error_class(
+            fields.text("dead-letter-exception-class-name"), fields.text("dead-letter-cause-class-name")
+        ),
+        message=fields.text("dead-letter-reason", "dead-letter-cause"),
+        details=build_details(("Cause", _describe_cause(fields))),
+        origin=fields.text("dead-letter-topic"),
+        origin_position=format_position(
+            parse_integer(fields.value("dead-letter-partition")), parse_integer(fields.value("dead-letter-offset"))
+        ),
     )
 
 
-def _smallrye_delayed(told: Fields) -> Death:
-    of = told.first_written()
-    retries = count(of.value(f"{DELAYED}count"))
-    return Death(
-        error_class=inner(of.text(f"{DELAYED}exception-class-name"), of.text(f"{DELAYED}cause-class-name")),
-        message=of.text(f"{DELAYED}reason", f"{DELAYED}cause"),
-        details=details(("Cause", _cause(of, DELAYED))),
-        origin=of.text(f"{DELAYED}topic"),
-        attempts=None if retries is None else count(retries + 1),
-        sent_at=of.moment(f"{DELAYED}original-timestamp"),
-        origin_position=position(number(of.value(f"{DELAYED}partition")), number(of.value(f"{DELAYED}offset"))),
+def _parse_smallrye_delayed(all_fields: HeaderFields) -> Failure:
+    fields = all_fields.prefer_first()
+    retries = parse_count(fields.value(f"{DELAYED}count"))
+    return Failure(
+        error_class=unwrap_error_class(
+            fields.text(f"{DELAYED}exception-class-name"), fields.text(f"{DELAYED}cause-class-name")
+        ),
+        message=fields.text(f"{DELAYED}reason", f"{DELAYED}cause"),
+        details=build_details(("Cause", _describe_cause(fields, DELAYED))),
+        origin=fields.text(f"{DELAYED}topic"),
+        attempts=None if retries is None else parse_count(retries + 1),
+        sent_at=fields.moment(f"{DELAYED}original-timestamp"),
+        origin_position=format_position(
+            parse_integer(fields.value(f"{DELAYED}partition")), parse_integer(fields.value(f"{DELAYED}offset"))
+        ),
     )
 
 
-def _cause(of: Fields, begun: str = "dead-letter-") -> str:
-    told = (of.text(f"{begun}cause-class-name"), of.text(f"{begun}cause"))
-    return ": ".join(each for each in told if each)
+def _describe_cause(fields: HeaderFields, prefix: str = "dead-letter-") -> str:
+    parts = (fields.text(f"{prefix}cause-class-name"), fields.text(f"{prefix}cause"))
+    return ": ".join(part for part in parts if part)
 
 
-def _position(of: Fields, where: str) -> str:
-    return position(of.packed(f"{where}partition", PACKED), of.packed(f"{where}offset", PACKED))
+def _read_position(fields: HeaderFields, prefix: str) -> str:
+    return format_position(
+        fields.get_packed(f"{prefix}partition", PACKED), fields.get_packed(f"{prefix}offset", PACKED)
+    )
 
 
-def _tries(of: Fields) -> int | None:
+def _count_attempts(fields: HeaderFields) -> int | None:
     """Return the number of attempts. Retry topics record the number of the next attempt, also in their dead letters."""
-    coming = count(of.packed("retry_topic-attempts", PACKED))
-    return coming - 1 if coming else count(of.packed("kafka_deliveryAttempt", PACKED))
+    next_attempt = parse_count(fields.get_packed("retry_topic-attempts", PACKED))
+    return next_attempt - 1 if next_attempt else parse_count(fields.get_packed("kafka_deliveryAttempt", PACKED))
 
 
 FAMILIES = (
@@ -181,8 +199,8 @@ FAMILIES = (
     Family(
         "Spring Kafka",
         ("kafka_dlt-", "springdeserializerexceptionkey", "springdeserializerexceptionvalue", "kafka_deliveryattempt"),
-        _spring_dead,
-        signs=("kafka_dlt-", "springdeserializerexceptionkey", "springdeserializerexceptionvalue"),
+        _parse_spring_dead_letter,
+        identifying_names=("kafka_dlt-", "springdeserializerexceptionkey", "springdeserializerexceptionvalue"),
     ),
     Family(
         "Spring Kafka retry topics",
@@ -190,19 +208,19 @@ FAMILIES = (
             *(RETRY, "kafka_exception-", "kafka_key-exception-"),
             *("retry_topic-attempts", "retry_topic-backoff-timestamp", "retry_topic-original-timestamp"),
         ),
-        _spring_retry,
+        _parse_spring_retry,
     ),
-    Family("Kafka Connect", (CONNECT,), _connect),
-    Family("Kafka Streams", (STREAMS,), _streams),
-    Family("Kafka share groups", (SHARED,), _share_group),
-    Family("SmallRye delayed retries", (DELAYED,), _smallrye_delayed),
+    Family("Kafka Connect", (CONNECT,), _parse_connect),
+    Family("Kafka Streams", (STREAMS,), _parse_streams),
+    Family("Kafka share groups", (SHARED,), _parse_share_group),
+    Family("SmallRye delayed retries", (DELAYED,), _parse_smallrye_delayed),
     Family(
         "SmallRye",
         (
             *("dead-letter-reason", "dead-letter-cause", "dead-letter-topic", "dead-letter-partition"),
             *("dead-letter-offset", "dead-letter-exception-class-name", "dead-letter-cause-class-name"),
         ),
-        _smallrye,
+        _parse_smallrye,
     ),
     Family(
         "Spring Cloud Stream",
@@ -211,7 +229,7 @@ FAMILIES = (
             *("x-original-timestamp", "x-original-timestamp-type"),
             *("x-exception-fqcn", "x-exception-message", "x-exception-stacktrace"),
         ),
-        _cloud_stream,
-        signs=("x-original-topic", "x-exception-fqcn"),
+        _parse_cloud_stream,
+        identifying_names=("x-original-topic", "x-exception-fqcn"),
     ),
 )

@@ -15,6 +15,6 @@ MEANINGS = {
 }
 
 
-def meaning(reason: str) -> str:
+def explain_reason(reason: str) -> str:
     """Explain a reason in plain words, or return "" if it isn't a known keyword."""
     return MEANINGS.get(reason.strip().rstrip(".").lower(), "")

@@ -5,19 +5,19 @@ target.
 import re
 from collections.abc import Sequence
 
-_BEGINNING = "dead-letter-topic-"
-_ENDING = re.compile(r"(?:[.-]dlt|-retry(?:-[0-9]{1,9})?|-dlq|_error|_skipped|/\$deadletterqueue)$")
-_OF_SUBSCRIPTIONS = ("-dlq", "-retry")
+_PREFIX = "dead-letter-topic-"
+_SUFFIX = re.compile(r"(?:[.-]dlt|-retry(?:-[0-9]{1,9})?|-dlq|_error|_skipped|/\$deadletterqueue)$")
+_SUBSCRIPTION_SUFFIXES = ("-dlq", "-retry")
 """Pulsar puts the names of the topic and the subscription before these suffixes."""
 
 
-def belongs_to(place: str, topics: Sequence[str]) -> str:
+def guess_topic(place: str, topics: Sequence[str]) -> str:
     """Return the topic whose dead letters are in this place, according to the suffixes that libraries add, or ""."""
-    whole = place.lower()
-    bare = _ENDING.sub("", whole.removeprefix(_BEGINNING))
-    if bare == whole:
+    full_name = place.lower()
+    bare_name = _SUFFIX.sub("", full_name.removeprefix(_PREFIX))
+    if bare_name == full_name:
         return ""
-    found = [each for each in topics if each.lower() == bare]
-    if not found and whole.endswith(_OF_SUBSCRIPTIONS):
-        found = [each for each in topics if bare.startswith(f"{each.lower()}-")]
-    return found[0] if len(found) == 1 else ""
+    matches = [topic for topic in topics if topic.lower() == bare_name]
+    if not matches and full_name.endswith(_SUBSCRIPTION_SUFFIXES):
+        matches = [topic for topic in topics if bare_name.startswith(f"{topic.lower()}-")]
+    return matches[0] if len(matches) == 1 else ""

@@ -10,25 +10,25 @@ from django.db.models import Count, Exists, Max, OuterRef, Q, QuerySet, Value
 from django.utils import timezone
 
 from registry.dead_letters import ledger, payloads
-from registry.dead_letters.brokers import ELSEWHERE, Outgoing, first
+from registry.dead_letters.brokers import ELSEWHERE, OutgoingMessage, get_header
 from registry.dead_letters.masking import Mask
 from registry.dead_letters.origins import Origin
-from registry.dead_letters.payloads import Opened
+from registry.dead_letters.payloads import PlainPayload
 from registry.dead_letters.redrives import messages
-from registry.dead_letters.redrives.leases import Lease, hold
-from registry.dead_letters.redrives.waves import BATCH, left_of_wave, uncertain_items, waiting_items
+from registry.dead_letters.redrives.leases import Lease, renew
+from registry.dead_letters.redrives.waves import BATCH, count_left_in_wave, select_uncertain_items, select_waiting_items
 from registry.errors import Conflict
 from registry.models import DeadLetter, RedriveAttempt, RedriveItem, RedriveJob
 from registry.sealing import Seal
 
 WINDOW = 200
-AHEAD = timedelta(seconds=5)
+MAX_CATCH_UP = timedelta(seconds=5)
 """How far a delayed redrive may exceed its rate to catch up."""
 Age = tuple[datetime, int]
 """The time a message failed, and its key. Messages with the same ordering key are ordered by it."""
-Letter = DeadLetter.State
-Item = RedriveItem.State
-Job = RedriveJob.State
+LetterState = DeadLetter.State
+ItemState = RedriveItem.State
+JobState = RedriveJob.State
 
 
 @dataclass(frozen=True, slots=True)
@@ -36,7 +36,7 @@ class Claim:
     """A committed attempt, and the message it sends."""
 
     attempt: RedriveAttempt
-    message: Outgoing
+    message: OutgoingMessage
     was_uncertain: bool
     """Whether an earlier attempt may have arrived. If so, a refusal of this attempt doesn't prove that the message is
     missing.
@@ -47,7 +47,7 @@ class Claim:
 class Content:
     """What is sent for an item: its edit or the original, with the id and the origin."""
 
-    payload: Opened
+    payload: PlainPayload
     wire_id: str
     origin: Origin
 
@@ -72,17 +72,17 @@ def claim(lease: Lease, *, resends: bool) -> list[Claim]:
 
 @transaction.atomic
 def _claim_batch(lease: Lease, resends: bool) -> list[Claim]:
-    job = hold(lease, Job.CANARY, Job.RUNNING)
-    most = _batch(lease.rate_per_minute)
-    chosen = _sendable(job, uncertain_items(job), most) if resends else []
-    chosen += _sendable(job, waiting_items(job), min(most - len(chosen), left_of_wave(job)))
-    opened = _openable(job, chosen)
-    if not opened:
+    job = renew(lease, JobState.CANARY, JobState.RUNNING)
+    batch_size = _compute_batch_size(lease.rate_per_minute)
+    items = _choose_sendable(job, select_uncertain_items(job), batch_size) if resends else []
+    items += _choose_sendable(job, select_waiting_items(job), min(batch_size - len(items), count_left_in_wave(job)))
+    contents = _decrypt_items(job, items)
+    if not contents:
         return []
-    now, histories = timezone.now(), _load_histories(chosen)
+    now, histories = timezone.now(), _load_histories(items)
     attempts = RedriveAttempt.objects.bulk_create(
         RedriveAttempt(
-            pk=messages.new_number(),
+            pk=messages.generate_attempt_number(),
             item=item,
             letter=item.letter,
             number=histories[item.letter_id].last_number + 1,
@@ -91,170 +91,172 @@ def _claim_batch(lease: Lease, resends: bool) -> list[Claim]:
             claimed_at=now,
             lease_until=job.lease_until or now,
         )
-        for item, content in opened
+        for item, content in contents
     )
-    keys = [item.letter_id for item, _ in opened]
-    for was in (Letter.QUEUED, Letter.UNCERTAIN):
-        ledger.move_all(keys, was, Letter.PUBLISHING, why=f"Redrive {job.pk}", at=now)
-    RedriveItem.objects.filter(pk__in=[item.pk for item, _ in opened]).update(state=Item.SENDING)
-    begins = max(job.next_send_at or now, now - AHEAD)
-    job.next_send_at = begins + timedelta(minutes=1) * len(opened) / lease.rate_per_minute
-    job.trouble, job.setbacks = lease.slowed, 0
+    keys = [item.letter_id for item, _ in contents]
+    for from_state in (LetterState.QUEUED, LetterState.UNCERTAIN):
+        ledger.move_all(keys, from_state, LetterState.PUBLISHING, reason=f"Redrive {job.pk}", at=now)
+    RedriveItem.objects.filter(pk__in=[item.pk for item, _ in contents]).update(state=ItemState.SENDING)
+    starts_at = max(job.next_send_at or now, now - MAX_CATCH_UP)
+    job.next_send_at = starts_at + timedelta(minutes=1) * len(contents) / lease.rate_per_minute
+    job.trouble, job.setbacks = lease.slowdown_reason, 0
     job.save(update_fields=("next_send_at", "trouble", "setbacks"))
     return [
         Claim(
             attempt,
-            messages.outgoing(
+            messages.build_outgoing(
                 content.payload, attempt, content.origin, deliveries=histories[item.letter_id].deliveries
             ),
-            was_uncertain=item.state == Item.UNCERTAIN,
+            was_uncertain=item.state == ItemState.UNCERTAIN,
         )
-        for attempt, (item, content) in zip(attempts, opened, strict=True)
+        for attempt, (item, content) in zip(attempts, contents, strict=True)
     ]
 
 
-def _batch(rate_per_minute: int) -> int:
+def _compute_batch_size(rate_per_minute: int) -> int:
     """Return how many messages are sent in a fifth of a second, so that the rate is also kept within each second."""
     return max(1, min(BATCH, rate_per_minute // 300))
 
 
-def _sendable(job: RedriveJob, items: QuerySet[RedriveItem], limit: int) -> list[RedriveItem]:
+def _choose_sendable(job: RedriveJob, items: QuerySet[RedriveItem], limit: int) -> list[RedriveItem]:
     """Return up to `limit` of these items, the oldest per ordering key, unless another message of the key must be
     finished first.
     """
-    chosen: list[int] = []
-    passed: set[str] = set()
-    after, wanted = -1, ("pk", "position", "state", "letter__ordering_key", "letter__died_at", "letter")
-    while len(chosen) < limit:
-        ahead = items.filter(position__gt=after).exclude(letter__ordering_key__in=passed)
-        window = list(ahead.order_by("position").values_list(*wanted)[:WINDOW])
-        others = _others(job, {key for *_, key, _, _ in window if key})
+    chosen_ids: list[int] = []
+    passed_keys: set[str] = set()
+    after, columns = -1, ("pk", "position", "state", "letter__ordering_key", "letter__died_at", "letter")
+    while len(chosen_ids) < limit:
+        remaining_items = items.filter(position__gt=after).exclude(letter__ordering_key__in=passed_keys)
+        window = list(remaining_items.order_by("position").values_list(*columns)[:WINDOW])
+        blockers = _load_blockers(job, {key for *_, key, _, _ in window if key})
         for item, after, state, key, *age in window:  # noqa: B007 - the next window begins after it
-            if key in passed:
+            if key in passed_keys:
                 continue
-            if state == Item.WAITING and others.refused_before(key, *age):
-                _leave_behind(job, key, others.refused[key])
-            elif len(chosen) < limit and not others.hold(key, state, *age):
-                chosen.append(item)
-            passed |= {key} - {""}
+            if state == ItemState.WAITING and blockers.has_older_refusal(key, *age):
+                _reopen_newer(job, key, blockers.refused[key])
+            elif len(chosen_ids) < limit and not blockers.blocks(key, state, *age):
+                chosen_ids.append(item)
+            passed_keys |= {key} - {""}
         if len(window) < WINDOW:
             break
-    found = items.model._default_manager.filter(pk__in=chosen).select_related("letter__payload", "edit")
-    return list(found.order_by("position"))
+    chosen_items = items.model._default_manager.filter(pk__in=chosen_ids).select_related("letter__payload", "edit")
+    return list(chosen_items.order_by("position"))
 
 
 @dataclass(frozen=True, slots=True)
-class Others:
+class Blockers:
     """Other messages of the same ordering keys that must be finished first. All redrives order messages by the same
     age, so two messages never wait for each other.
     """
 
     waiting: dict[str, Age]
     """The oldest message per key that waits in another redrive."""
-    away: set[tuple[str, int]]
+    in_flight: set[tuple[str, int]]
     """The messages that are being sent."""
     uncertain: dict[str, Age]
     """The oldest message per key whose delivery is uncertain."""
     refused: dict[str, Age]
     """The oldest message per key that was refused and is open."""
 
-    def hold(self, key: str, state: str, *age: Any) -> bool:
-        in_flight = any(each == key and letter != age[1] for each, letter in self.away)
+    def blocks(self, key: str, state: str, *age: Any) -> bool:
+        is_in_flight = any(other_key == key and letter != age[1] for other_key, letter in self.in_flight)
         # The oldest uncertain message is sent again before the others: after a restore, all messages of a key may be
         # uncertain.
-        in_doubt = key in self.uncertain and (state == Item.WAITING or self.uncertain[key] < age)
-        return in_flight or in_doubt or (key in self.waiting and self.waiting[key] < age)
+        is_in_doubt = key in self.uncertain and (state == ItemState.WAITING or self.uncertain[key] < age)
+        return is_in_flight or is_in_doubt or (key in self.waiting and self.waiting[key] < age)
 
-    def refused_before(self, key: str, *age: Any) -> bool:
+    def has_older_refusal(self, key: str, *age: Any) -> bool:
         return key in self.refused and self.refused[key] < age
 
 
-def _others(job: RedriveJob, keys: set[str]) -> Others:
+def _load_blockers(job: RedriveJob, keys: set[str]) -> Blockers:
     """Uses one statement: a message could change its state between two statements and be missed by both."""
     if not keys:
-        return Others({}, set(), {}, {})
-    of_keys = DeadLetter.objects.filter(source=job.source, ordering_key__in=keys).order_by()
+        return Blockers({}, set(), {}, {})
+    letters = DeadLetter.objects.filter(source=job.source, ordering_key__in=keys).order_by()
     items = RedriveItem.objects.filter(letter=OuterRef("pk"))
-    others = RedriveJob.objects.under_way().filter(source=job.source).exclude(pk=job.pk)
-    elsewhere = items.filter(state=Item.WAITING).exclude(job=job)
-    waiting = of_keys.of_state(Letter.QUEUED).filter(Exists(others), Exists(elsewhere))
-    refused = of_keys.of_state(Letter.OPEN).filter(Exists(items.filter(state=Item.REFUSED)))
-    away = of_keys.of_state(Letter.PUBLISHING)
-    uncertain = of_keys.of_state(Letter.UNCERTAIN)
-    each_oldest = {"waiting": waiting, "refused": refused, "uncertain": uncertain}
-    parts = [_aged(_oldest(each), which) for which, each in each_oldest.items()]
-    found = Others({}, set(), {}, {})
-    for which, key, *age in _aged(away, "away").union(*parts, all=True):
-        match which:
+    other_jobs = RedriveJob.objects.under_way().filter(source=job.source).exclude(pk=job.pk)
+    elsewhere = items.filter(state=ItemState.WAITING).exclude(job=job)
+    waiting = letters.of_state(LetterState.QUEUED).filter(Exists(other_jobs), Exists(elsewhere))
+    refused_letters = letters.of_state(LetterState.OPEN).filter(Exists(items.filter(state=ItemState.REFUSED)))
+    in_flight = letters.of_state(LetterState.PUBLISHING)
+    uncertain = letters.of_state(LetterState.UNCERTAIN)
+    letters_by_kind = {"waiting": waiting, "refused": refused_letters, "uncertain": uncertain}
+    parts = [_select_ages(_select_oldest(queryset), kind) for kind, queryset in letters_by_kind.items()]
+    blockers = Blockers({}, set(), {}, {})
+    for kind, key, *age in _select_ages(in_flight, "away").union(*parts, all=True):
+        match kind:
             case "away":
-                found.away.add((key, age[1]))
+                blockers.in_flight.add((key, age[1]))
             case "uncertain":
-                found.uncertain[key] = (age[0], age[1])
+                blockers.uncertain[key] = (age[0], age[1])
             case "waiting":
-                found.waiting[key] = (age[0], age[1])
+                blockers.waiting[key] = (age[0], age[1])
             case _:
-                found.refused[key] = (age[0], age[1])
-    return found
+                blockers.refused[key] = (age[0], age[1])
+    return blockers
 
 
-def _oldest(letters: QuerySet[DeadLetter]) -> QuerySet[DeadLetter]:
+def _select_oldest(letters: QuerySet[DeadLetter]) -> QuerySet[DeadLetter]:
     """Select the oldest message of each ordering key."""
     return letters.order_by("ordering_key", "died_at", "pk").distinct("ordering_key")
 
 
-def _aged(letters: QuerySet[DeadLetter], which: str) -> QuerySet[Any, Any]:
-    return letters.annotate(which=Value(which)).values_list("which", "ordering_key", "died_at", "pk")
+def _select_ages(letters: QuerySet[DeadLetter], kind: str) -> QuerySet[Any, Any]:
+    return letters.annotate(which=Value(kind)).values_list("which", "ordering_key", "died_at", "pk")
 
 
-def _leave_behind(job: RedriveJob, key: str, refused: Age) -> None:
+def _reopen_newer(job: RedriveJob, key: str, refused_age: Age) -> None:
     """Reopen newer messages of a key whose message was refused, so that they don't overtake it."""
-    at, letter = refused
+    at, letter = refused_age
     younger = Q(letter__died_at__gt=at) | Q(letter__died_at=at, letter__gt=letter)
-    behind = waiting_items(job).filter(younger, letter__ordering_key=key)
-    keys = list(behind.values_list("letter_id", flat=True))
-    now, why = timezone.now(), f"Message {letter} of the same key is older, was refused, and is open."
-    ledger.move_all(keys, Letter.QUEUED, Letter.OPEN, why=why, at=now)
-    RedriveItem.objects.filter(job=job, letter__in=keys).update(state=Item.SKIPPED, note=why, settled_at=now)
+    newer_items = select_waiting_items(job).filter(younger, letter__ordering_key=key)
+    keys = list(newer_items.values_list("letter_id", flat=True))
+    now, reason = timezone.now(), f"Message {letter} of the same key is older, was refused, and is open."
+    ledger.move_all(keys, LetterState.QUEUED, LetterState.OPEN, reason=reason, at=now)
+    RedriveItem.objects.filter(job=job, letter__in=keys).update(state=ItemState.SKIPPED, note=reason, settled_at=now)
 
 
 def _load_histories(items: Iterable[RedriveItem]) -> dict[int, History]:
     histories = {item.letter_id: History() for item in items}
     attempts = RedriveAttempt.objects.filter(letter__in=histories).order_by().values_list("letter")
-    deliveries = Count("item", filter=Q(item__state=Item.SENT), distinct=True)
+    deliveries = Count("item", filter=Q(item__state=ItemState.SENT), distinct=True)
     rows = attempts.annotate(last_number=Max("number"), deliveries=deliveries)
     return histories | {letter_id: History(*counts) for letter_id, *counts in rows}
 
 
-def _openable(job: RedriveJob, chosen: Iterable[RedriveItem]) -> list[tuple[RedriveItem, Content]]:
+def _decrypt_items(job: RedriveJob, items: Iterable[RedriveItem]) -> list[tuple[RedriveItem, Content]]:
     """Return the items with their content. Messages whose payload was deleted, or whose origin contradicts the
     destination, are reopened instead.
     """
-    opened = []
-    seal = Seal(job.source.sealed_key)
-    for item in chosen:
+    contents = []
+    cipher = Seal(job.source.sealed_key)
+    for item in items:
         item.letter.source = job.source
         try:
-            opened.append((item, _open_content(item, seal)))
-        except Conflict as gone:
-            _leave_out(item, f"{gone.message} {gone.fix}".strip())
-    return opened
+            contents.append((item, _decrypt_content(item, cipher)))
+        except Conflict as error:
+            _skip_item(item, f"{error.message} {error.fix}".strip())
+    return contents
 
 
-def _open_content(item: RedriveItem, seal: Seal) -> Content:
+def _decrypt_content(item: RedriveItem, cipher: Seal) -> Content:
     """Raises Conflict if the message must not be sent."""
-    source, original = item.letter.source, payloads.opened(item.letter, seal=seal)
+    source, original = item.letter.source, payloads.decrypt(item.letter, cipher=cipher)
     origin = messages.find_origin(source, original)
     if origin.conflict:
         conflict = Mask(source.masked).bind(original).redact(origin.conflict)
         raise Conflict(messages.describe_conflict(source, conflict), "")
     if item.edit is not None:
         item.edit.letter = item.letter
-        return Content(payloads.opened_edit(item.edit, original=original), item.edit.wire_id, origin)
-    if why := first(original.headers, ELSEWHERE):
-        raise Conflict("The message itself was not collected.", why)
-    return Content(original, payloads.open_wire_id(item.letter, seal=seal), origin)
+        return Content(payloads.decrypt_edit(item.edit, original=original), item.edit.wire_id, origin)
+    if reason := get_header(original.headers, ELSEWHERE):
+        raise Conflict("The message itself was not collected.", reason)
+    return Content(original, payloads.decrypt_wire_id(item.letter, cipher=cipher), origin)
 
 
-def _leave_out(item: RedriveItem, why: str) -> None:
-    if item.state == Item.WAITING and ledger.move(item.letter, Letter.OPEN, why=why[:500]):
-        RedriveItem.objects.filter(pk=item.pk).update(state=Item.SKIPPED, note=why[:500], settled_at=timezone.now())
+def _skip_item(item: RedriveItem, reason: str) -> None:
+    if item.state == ItemState.WAITING and ledger.move(item.letter, LetterState.OPEN, reason=reason[:500]):
+        RedriveItem.objects.filter(pk=item.pk).update(
+            state=ItemState.SKIPPED, note=reason[:500], settled_at=timezone.now()
+        )

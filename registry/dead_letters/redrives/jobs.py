@@ -12,7 +12,7 @@ from django.utils import timezone
 from registry import permissions
 from registry.dead_letters import actions, ledger
 from registry.dead_letters.redrives.plan import make_plan
-from registry.dead_letters.redrives.route import route_of
+from registry.dead_letters.redrives.route import load_route
 from registry.dead_letters.redrives.selector import Selector
 from registry.errors import Conflict, NotAllowed
 from registry.models import DeadLetter, DeadLetterSource, Person, RedriveItem, RedriveJob, filter_by_permission
@@ -25,7 +25,7 @@ MAX_RATE = 60_000
 """The maximum rate per minute if the design states no limit."""
 MAX_KEY_LENGTH = 100
 State = RedriveJob.State
-Item = RedriveItem.State
+ItemState = RedriveItem.State
 ENDED = (State.FINISHED, State.CANCELLED)
 MOVING = (State.SELECTING, State.CANARY, State.RUNNING)
 
@@ -59,7 +59,7 @@ class Progress:
 
 
 @transaction.atomic
-def draft(
+def create_draft(
     source: DeadLetterSource,
     selector: Selector | Mapping[str, Any],
     *,
@@ -73,17 +73,17 @@ def draft(
     """Create a redrive with its current plan, but don't start it. The same idempotency key returns the same redrive."""
     permissions.require_redriver(by)
     selector = selector if isinstance(selector, Selector) else Selector.read(selector, by=by)
-    reading = Validator()
-    reason = reading.line("reason", reason, max_length=MAX_REMARK_LENGTH)
-    key = reading.line("idempotency_key", idempotency_key, max_length=MAX_KEY_LENGTH)
-    override_reason = reading.line("override_reason", override_reason, max_length=MAX_REMARK_LENGTH, required=False)
+    validator = Validator()
+    reason = validator.line("reason", reason, max_length=MAX_REMARK_LENGTH)
+    key = validator.line("idempotency_key", idempotency_key, max_length=MAX_KEY_LENGTH)
+    override_reason = validator.line("override_reason", override_reason, max_length=MAX_REMARK_LENGTH, required=False)
     if isinstance(stop_percent, bool) or not 1 <= stop_percent <= 100:
-        reading.add_error("stop_percent", "is not a percentage", "Write 1 to 100 per cent.")
-    _check_rate(reading, source, rate_per_minute)
-    reading.done()
+        validator.add_error("stop_percent", "is not a percentage", "Write 1 to 100 per cent.")
+    _check_rate(validator, source, rate_per_minute)
+    validator.done()
     source.integration = locks.lock_integration(source.integration_id)
-    if made := RedriveJob.objects.filter(idempotency_key=key).first():
-        return _same(made, source, selector)
+    if existing_job := RedriveJob.objects.filter(idempotency_key=key).first():
+        return _require_same_request(existing_job, source, selector)
     plan = make_plan(source, selector, by=by, rate_per_minute=rate_per_minute, sends_forbidden=bool(override_reason))
     if plan.refusals:
         raise Conflict(plan.refusals[0], "Choose other messages, or check the design.")
@@ -104,218 +104,237 @@ def draft(
 
 
 @transaction.atomic
-def begin(source: DeadLetterSource, selector: Selector, *, by: Person, **given: Any) -> RedriveJob:
+def create_and_start(source: DeadLetterSource, selector: Selector, *, by: Person, **options: Any) -> RedriveJob:
     """Create a redrive and start it. The same idempotency key starts it only once."""
-    made = draft(source, selector, by=by, **given)
-    return start(made, by=by) if made.state == State.DRAFT else made
+    job = create_draft(source, selector, by=by, **options)
+    return start(job, by=by) if job.state == State.DRAFT else job
 
 
-def seconds(job: RedriveJob) -> QuerySet[Person]:
+def select_approvers(job: RedriveJob) -> QuerySet[Person]:
     """Select the users who may approve the redrive; see `permissions.may_second`."""
-    may = filter_by_permission("redrive_letters") | filter_by_permission("approve_revision")
-    return Person.objects.filter(may, is_active=True).exclude(pk=job.requested_by_id).distinct().order_by("username")
+    may_approve = filter_by_permission("redrive_letters") | filter_by_permission("approve_revision")
+    return (
+        Person.objects.filter(may_approve, is_active=True)
+        .exclude(pk=job.requested_by_id)
+        .distinct()
+        .order_by("username")
+    )
 
 
 @transaction.atomic
 def start(job: RedriveJob, *, by: Person) -> RedriveJob:
     """Start adding and sending messages, after the approval of a second user if one is needed."""
-    held = _held(job)
-    if not permissions.may_redrive(by) or by.pk != held.requested_by_id:
+    locked_job = _lock_job(job)
+    if not permissions.may_redrive(by) or by.pk != locked_job.requested_by_id:
         raise NotAllowed(
-            "Only the person who drafted a redrive can start it.", f"Ask {held.requested_by.name}, or draft your own."
+            "Only the person who drafted a redrive can start it.",
+            f"Ask {locked_job.requested_by.name}, or draft your own.",
         )
-    _require(held, State.DRAFT)
-    if why := route_of(held.source).refusal:
-        raise Conflict(why, "Fix this first. Nothing is sent until then.")
-    _become(held, State.SELECTING, started_at=timezone.now())
-    told = {"selector": held.selector, "reason": held.reason, "rate_per_minute": held.rate_per_minute}
-    told |= {"override_reason": held.override_reason} if held.override_reason else {}
-    tell("redrive.requested", held, by=by, needs_second=held.second_because, **told)
-    return held
+    _require_state(locked_job, State.DRAFT)
+    if refusal := load_route(locked_job.source).refusal:
+        raise Conflict(refusal, "Fix this first. Nothing is sent until then.")
+    _set_state(locked_job, State.SELECTING, started_at=timezone.now())
+    event_data = {
+        "selector": locked_job.selector,
+        "reason": locked_job.reason,
+        "rate_per_minute": locked_job.rate_per_minute,
+    }
+    event_data |= {"override_reason": locked_job.override_reason} if locked_job.override_reason else {}
+    record_event("redrive.requested", locked_job, by=by, needs_second=locked_job.second_because, **event_data)
+    return locked_job
 
 
 @transaction.atomic
 def approve(job: RedriveJob, *, by: Person, note: str = "") -> RedriveJob:
     """Approve the redrive as the second user."""
     note = clean_remark("note", note)
-    held = _held(job)
-    permissions.require_redrive_approver(by, held)
-    _require(held, State.AWAITING_APPROVAL)
-    _become(held, State.CANARY, approved_by=by, approved_at=timezone.now())
-    tell("redrive.approved", held, by=by, note=note, letters=held.total)
-    return held
+    locked_job = _lock_job(job)
+    permissions.require_redrive_approver(by, locked_job)
+    _require_state(locked_job, State.AWAITING_APPROVAL)
+    _set_state(locked_job, State.CANARY, approved_by=by, approved_at=timezone.now())
+    record_event("redrive.approved", locked_job, by=by, note=note, letters=locked_job.total)
+    return locked_job
 
 
 @transaction.atomic
-def pause(job: RedriveJob, *, why: str = "", by: Person) -> RedriveJob:
+def pause(job: RedriveJob, *, reason: str = "", by: Person) -> RedriveJob:
     """Stop sending for now. Messages already on their way still arrive. No reason is required, because pausing is
     always safe.
     """
-    held = _acted_on(job, by)
-    why = clean_remark("why", why) or f"By {by.name}, without a reason."
-    _require(held, *MOVING)
-    halt(held, why, by=by)
-    return held
+    locked_job = _lock_for_control(job, by)
+    reason = clean_remark("why", reason) or f"By {by.name}, without a reason."
+    _require_state(locked_job, *MOVING)
+    halt(locked_job, reason, by=by)
+    return locked_job
 
 
 @transaction.atomic
 def resume(job: RedriveJob, *, by: Person, note: str = "") -> RedriveJob:
     """Continue a paused redrive. Failures before this point no longer count towards the stop limit."""
     note = clean_remark("note", note)
-    held = _acted_on(job, by)
-    _require(held, State.PAUSED)
-    if why := route_of(held.source).refusal:
-        raise Conflict(why, "Fix this first. Nothing is sent until then.")
-    _become(held, _goes_on_in(held), paused_because="", resumed_at=timezone.now(), setbacks=0, next_send_at=None)
-    tell("redrive.resumed", held, by=by, note=note)
-    return held
+    locked_job = _lock_for_control(job, by)
+    _require_state(locked_job, State.PAUSED)
+    if refusal := load_route(locked_job.source).refusal:
+        raise Conflict(refusal, "Fix this first. Nothing is sent until then.")
+    _set_state(
+        locked_job,
+        _get_resume_state(locked_job),
+        paused_because="",
+        resumed_at=timezone.now(),
+        setbacks=0,
+        next_send_at=None,
+    )
+    record_event("redrive.resumed", locked_job, by=by, note=note)
+    return locked_job
 
 
 @transaction.atomic
-def cancel(job: RedriveJob, *, why: str, by: Person) -> RedriveJob:
+def cancel(job: RedriveJob, *, reason: str, by: Person) -> RedriveJob:
     """Stop the redrive for good. Waiting messages are reopened; the results of messages on their way are still
     recorded.
     """
-    held = _held(job)
-    permissions.require_redrive_canceller(by, held)
-    why = _reason(why)
-    if held.state in ENDED:
-        raise Conflict(f"It is {held.get_state_display().lower()} already.", "There is nothing to cancel.")
+    locked_job = _lock_job(job)
+    permissions.require_redrive_canceller(by, locked_job)
+    reason = _validate_reason(reason)
+    if locked_job.state in ENDED:
+        raise Conflict(f"It is {locked_job.get_state_display().lower()} already.", "There is nothing to cancel.")
     now = timezone.now()
-    waiting = RedriveItem.objects.filter(job=held, state=Item.WAITING)
+    waiting = RedriveItem.objects.filter(job=locked_job, state=ItemState.WAITING)
     ledger.move_all(
         waiting.values_list("letter_id", flat=True),
         DeadLetter.State.QUEUED,
         DeadLetter.State.OPEN,
         by=by,
-        why=f"Redrive {held.pk} was cancelled.",
+        reason=f"Redrive {locked_job.pk} was cancelled.",
         at=now,
     )
-    count = waiting.update(state=Item.CANCELLED, settled_at=now)
-    _become(held, State.CANCELLED, ended_at=now, trouble="", paused_because="")
-    tell("redrive.cancelled", held, by=by, why=why, given_back=count)
-    return held
+    count = waiting.update(state=ItemState.CANCELLED, settled_at=now)
+    _set_state(locked_job, State.CANCELLED, ended_at=now, trouble="", paused_because="")
+    record_event("redrive.cancelled", locked_job, by=by, why=reason, given_back=count)
+    return locked_job
 
 
-def progress(job: RedriveJob) -> Progress:
+def get_progress(job: RedriveJob) -> Progress:
     """Return the exact counts, with one statement."""
-    return progress_of([job])[job.pk]
+    return load_progress([job])[job.pk]
 
 
-def progress_of(jobs: Iterable[RedriveJob]) -> dict[int, Progress]:
+def load_progress(jobs: Iterable[RedriveJob]) -> dict[int, Progress]:
     """Return the progress of each redrive by its key, with one statement."""
-    keys = [each.pk for each in jobs]
-    counts = {f"counted_{name}": Count("pk", filter=which) for name, which in COUNTED.items()}
-    found: Any = RedriveItem.objects.filter(job__in=keys).order_by().values("job").annotate(**counts)
-    told = {row["job"]: {name: row[f"counted_{name}"] for name in COUNTED} for row in found}
-    return {key: Progress(**told.get(key, dict.fromkeys(COUNTED, 0))) for key in keys}
+    keys = [job.pk for job in jobs]
+    counts = {f"counted_{name}": Count("pk", filter=condition) for name, condition in PROGRESS_FILTERS.items()}
+    rows: Any = RedriveItem.objects.filter(job__in=keys).order_by().values("job").annotate(**counts)
+    counts_by_job = {row["job"]: {name: row[f"counted_{name}"] for name in PROGRESS_FILTERS} for row in rows}
+    return {key: Progress(**counts_by_job.get(key, dict.fromkeys(PROGRESS_FILTERS, 0))) for key in keys}
 
 
-def may_return_until(job: RedriveJob) -> datetime | None:
+def get_return_deadline(job: RedriveJob) -> datetime | None:
     """Return when the last message sent will be presumed resolved, or None if none is pending. Reads `job.source`."""
-    awaited = RedriveItem.objects.filter(job=job, state=Item.SENT, letter__state=DeadLetter.State.PUBLISHED)
+    awaited = RedriveItem.objects.filter(job=job, state=ItemState.SENT, letter__state=DeadLetter.State.PUBLISHED)
     last: datetime | None = awaited.aggregate(at=Max("letter__moved_at"))["at"]
     return last + timedelta(seconds=job.source.returns_within_seconds) if last else None
 
 
-COUNTED = {
-    **{str(each): Q(state=each) for each in Item.values},
-    "total": ~Q(state=Item.SKIPPED),
+PROGRESS_FILTERS = {
+    **{str(state): Q(state=state) for state in ItemState.values},
+    "total": ~Q(state=ItemState.SKIPPED),
     "came_back": Q(came_back=True),
-    "resolved": Q(state=Item.SENT, letter__state=DeadLetter.State.RESOLVED),
-    "presumed_resolved": Q(state=Item.SENT, letter__state=DeadLetter.State.PRESUMED_RESOLVED),
+    "resolved": Q(state=ItemState.SENT, letter__state=DeadLetter.State.RESOLVED),
+    "presumed_resolved": Q(state=ItemState.SENT, letter__state=DeadLetter.State.PRESUMED_RESOLVED),
 }
 """Defines which items each count of the progress includes."""
 
 
-def halt(held: RedriveJob, why: str, *, by: Person | None) -> None:
+def halt(job: RedriveJob, reason: str, *, by: Person | None) -> None:
     """Pause a redrive whose row is locked. `by` is None if it paused itself."""
-    _become(held, State.PAUSED, paused_because=why[:500], trouble="")
-    tell("redrive.paused", held, by=by, why=why)
+    _set_state(job, State.PAUSED, paused_because=reason[:500], trouble="")
+    record_event("redrive.paused", job, by=by, why=reason)
 
 
-def halt_all(why: str, *, by: Person | None) -> int:
+def halt_all(reason: str, *, by: Person | None) -> int:
     """Pause all started redrives, including those a worker is processing, and update the reason of paused ones. Return
     how many.
     """
     jobs = RedriveJob.objects.under_way().exclude(state=State.DRAFT)
     jobs = jobs.select_related("source__integration", "source__broker__environment").order_by("pk")
-    held = list(jobs.select_for_update(no_key=True, of=("self",)))
-    for each in held:
-        RedriveJob.objects.filter(pk=each.pk).update(fence=F("fence") + 1, lease_until=None)
-        halt(each, why, by=by)
-    return len(held)
+    locked_jobs = list(jobs.select_for_update(no_key=True, of=("self",)))
+    for job in locked_jobs:
+        RedriveJob.objects.filter(pk=job.pk).update(fence=F("fence") + 1, lease_until=None)
+        halt(job, reason, by=by)
+    return len(locked_jobs)
 
 
-def tell(kind: str, held: RedriveJob, *, by: Person | None, **more: Any) -> None:
+def record_event(kind: str, held: RedriveJob, *, by: Person | None, **more: Any) -> None:
     """Log an event about a redrive."""
     source = held.source
-    subject = f"{actions.subject(source)}/redrive/{held.pk}"
+    subject = f"{actions.format_subject(source)}/redrive/{held.pk}"
     data = {"redrive": held.pk, "source": source.place, "topic": source.topic, **more}
     events.record(kind, by=by, integration=source.integration, subject=subject, data=data)
-    transaction.on_commit(ring)
+    transaction.on_commit(wake_worker)
 
 
-def ring() -> None:
+def wake_worker() -> None:
     """Wake a worker at once, instead of at its next regular run."""
     outbox.wake_worker(TASK)
 
 
-def _same(made: RedriveJob, source: DeadLetterSource, selector: Selector) -> RedriveJob:
-    if made.source_id != source.pk or _asked(made.selector) != _asked(selector.kept()):
+def _require_same_request(job: RedriveJob, source: DeadLetterSource, selector: Selector) -> RedriveJob:
+    if job.source_id != source.pk or _strip_relative_times(job.selector) != _strip_relative_times(selector.kept()):
         raise Conflict("This idempotency key was used for another redrive.", "Use a new key for other messages.")
-    return made
+    return job
 
 
-def _asked(kept: Mapping[str, Any]) -> dict[str, Any]:
+def _strip_relative_times(selector_data: Mapping[str, Any]) -> dict[str, Any]:
     """Remove the times computed from a relative age, so that the same request a minute later is recognized."""
-    moments = ("since", "until") if "age" in kept else ()
-    return {name: value for name, value in kept.items() if name not in moments}
+    time_keys = ("since", "until") if "age" in selector_data else ()
+    return {name: value for name, value in selector_data.items() if name not in time_keys}
 
 
-def _check_rate(reading: Validator, source: DeadLetterSource, rate: int | None) -> None:
-    limit = route_of(source).limit
-    most = limit[0] if limit else MAX_RATE
-    if rate is not None and (isinstance(rate, bool) or not 1 <= rate <= most):
-        whose = f", as {limit[1]} allows" if limit else ""
-        reading.add_error("rate_per_minute", "is out of range", f"Write 1 to {most:,} messages per minute{whose}.")
+def _check_rate(validator: Validator, source: DeadLetterSource, rate: int | None) -> None:
+    limit = load_route(source).limit
+    max_rate = limit[0] if limit else MAX_RATE
+    if rate is not None and (isinstance(rate, bool) or not 1 <= rate <= max_rate):
+        suffix = f", as {limit[1]} allows" if limit else ""
+        validator.add_error(
+            "rate_per_minute", "is out of range", f"Write 1 to {max_rate:,} messages per minute{suffix}."
+        )
 
 
-def _held(job: RedriveJob) -> RedriveJob:
+def _lock_job(job: RedriveJob) -> RedriveJob:
     """Return the redrive, locked after its integration."""
     integration = locks.lock_integration(job.source.integration_id)
-    found = RedriveJob.objects.select_for_update(no_key=True, of=("self",))
-    held = found.select_related("source__broker__environment", "requested_by").get(pk=job.pk)
-    held.source.integration = integration
-    return held
+    jobs = RedriveJob.objects.select_for_update(no_key=True, of=("self",))
+    locked_job = jobs.select_related("source__broker__environment", "requested_by").get(pk=job.pk)
+    locked_job.source.integration = integration
+    return locked_job
 
 
-def _acted_on(job: RedriveJob, by: Person) -> RedriveJob:
+def _lock_for_control(job: RedriveJob, by: Person) -> RedriveJob:
     permissions.require_redrive_controller(by)
-    return _held(job)
+    return _lock_job(job)
 
 
-def _require(held: RedriveJob, *states: str) -> None:
-    if held.state not in states:
-        raise Conflict(f"This redrive is {held.get_state_display().lower()} now.", "Reload the page.")
+def _require_state(job: RedriveJob, *states: str) -> None:
+    if job.state not in states:
+        raise Conflict(f"This redrive is {job.get_state_display().lower()} now.", "Reload the page.")
 
 
-def _reason(why: str) -> str:
-    reading = Validator()
-    why = reading.line("why", why, max_length=MAX_REMARK_LENGTH)
-    reading.done()
-    return why
+def _validate_reason(reason: str) -> str:
+    validator = Validator()
+    reason = validator.line("why", reason, max_length=MAX_REMARK_LENGTH)
+    validator.done()
+    return reason
 
 
-def _goes_on_in(held: RedriveJob) -> str:
-    if not held.total:
+def _get_resume_state(job: RedriveJob) -> str:
+    if not job.total:
         return State.SELECTING
-    if held.needs_second and held.approved_by_id is None:
+    if job.needs_second and job.approved_by_id is None:
         return State.AWAITING_APPROVAL
-    return State.RUNNING if held.wave == 2 else State.CANARY
+    return State.RUNNING if job.wave == 2 else State.CANARY
 
 
-def _become(held: RedriveJob, state: str, **changes: Any) -> None:
-    for name, value in {"state": state, "version": held.version + 1, **changes}.items():
-        setattr(held, name, value)
-    held.save(update_fields=["state", "version", *changes])
+def _set_state(job: RedriveJob, state: str, **changes: Any) -> None:
+    for name, value in {"state": state, "version": job.version + 1, **changes}.items():
+        setattr(job, name, value)
+    job.save(update_fields=["state", "version", *changes])

@@ -16,12 +16,12 @@ this before the end of the lease.
 """
 
 
-class Lost(Exception):
+class LostLease(Exception):
     """The redrive was paused, or another worker has the lease."""
 
 
 @dataclass(frozen=True, slots=True)
-class Share:
+class RateShare:
     """A redrive's share of a contract's rate limit, which all active redrives to the contract divide."""
 
     limit: int
@@ -33,23 +33,23 @@ class Share:
         return max(1, self.limit // self.redrives)
 
     def __str__(self) -> str:
-        among = f", shared by {self.redrives} redrives" if self.redrives > 1 else ""
-        return f"Slowed to {self.per_minute:,} a minute: {self.contract} allows {self.limit:,}{among}."
+        suffix = f", shared by {self.redrives} redrives" if self.redrives > 1 else ""
+        return f"Slowed to {self.per_minute:,} a minute: {self.contract} allows {self.limit:,}{suffix}."
 
 
 @dataclass(slots=True)
 class Lease:
-    """A worker's lease on a redrive. `ends` is a time of this process's monotonic clock."""
+    """A worker's lease on a redrive. `ends_at` is a time of this process's monotonic clock."""
 
     job: RedriveJob
     fence: int
-    ends: float
-    share: Share | None = None
+    ends_at: float
+    share: RateShare | None = None
     """Set when sending starts; None if the design states no limit."""
 
     @property
     def may_send(self) -> bool:
-        return time.monotonic() < self.ends - min(MAX_SEND_S, _lease_s() / 2)
+        return time.monotonic() < self.ends_at - min(MAX_SEND_S, _get_lease_seconds() / 2)
 
     @property
     def rate_per_minute(self) -> int:
@@ -57,33 +57,33 @@ class Lease:
         return min(self.job.rate_per_minute, self.share.per_minute) if self.share else self.job.rate_per_minute
 
     @property
-    def slowed(self) -> str:
+    def slowdown_reason(self) -> str:
         """The reason why the rate is reduced, or ""."""
         return str(self.share) if self.rate_per_minute < self.job.rate_per_minute else ""
 
 
-def _lease_s() -> float:
+def _get_lease_seconds() -> float:
     return float(settings.REDRIVE_LEASE_SECONDS)
 
 
 def take(job_pk: int) -> Lease | None:
     now = timezone.now()
-    ends = time.monotonic() + _lease_s()
-    free = RedriveJob.objects.needing_worker().without_lease(now).filter(pk=job_pk)
-    if not free.update(lease_until=now + timedelta(seconds=_lease_s()), fence=F("fence") + 1):
+    ends_at = time.monotonic() + _get_lease_seconds()
+    available_job = RedriveJob.objects.needing_worker().without_lease(now).filter(pk=job_pk)
+    if not available_job.update(lease_until=now + timedelta(seconds=_get_lease_seconds()), fence=F("fence") + 1):
         return None
     job = RedriveJob.objects.select_related("source__integration", "source__broker__environment").get(pk=job_pk)
-    return Lease(job, job.fence, ends)
+    return Lease(job, job.fence, ends_at)
 
 
-def hold(lease: Lease, *states: str) -> RedriveJob:
+def renew(lease: Lease, *states: str) -> RedriveJob:
     """Lock the redrive's row and renew the lease. Raises Lost."""
-    ends = time.monotonic() + _lease_s()
-    held = RedriveJob.objects.select_for_update(no_key=True).filter(pk=lease.job.pk).first()
-    if held is None or held.fence != lease.fence or held.state not in states:
-        raise Lost
-    held.lease_until = timezone.now() + timedelta(seconds=_lease_s())
-    held.save(update_fields=("lease_until",))
-    held.source = lease.job.source
-    lease.job, lease.ends = held, ends
-    return held
+    ends_at = time.monotonic() + _get_lease_seconds()
+    job = RedriveJob.objects.select_for_update(no_key=True).filter(pk=lease.job.pk).first()
+    if job is None or job.fence != lease.fence or job.state not in states:
+        raise LostLease
+    job.lease_until = timezone.now() + timedelta(seconds=_get_lease_seconds())
+    job.save(update_fields=("lease_until",))
+    job.source = lease.job.source
+    lease.job, lease.ends_at = job, ends_at
+    return job

@@ -6,28 +6,28 @@ import secrets
 from contextlib import suppress
 
 from registry.dead_letters import exact_json, failure_headers
-from registry.dead_letters.brokers import ATTEMPT, Headers, Outgoing
+from registry.dead_letters.brokers import ATTEMPT, Headers, OutgoingMessage
 from registry.dead_letters.brokers.base import REDIS_FIELDS
 from registry.dead_letters.failure_headers.hops import read_hops
 from registry.dead_letters.origins import Destination, Origin, compare_origin
-from registry.dead_letters.payloads import Opened
+from registry.dead_letters.payloads import PlainPayload
 from registry.models import DeadLetterSource, RedriveAttempt
 
 ROOT, NUMBER = "x-registry-root", "x-registry-no"
-NUMBERS = range(10**14, 10**15)
+ATTEMPT_NUMBERS = range(10**14, 10**15)
 """The range of attempt numbers: too large to guess, and short enough for the SDKs and for exact representation as a
 float.
 """
 
 
-def new_number() -> int:
+def generate_attempt_number() -> int:
     """Return a random attempt number. It can't be guessed, so a report or header with this number comes from someone
     who received the message.
     """
-    return secrets.choice(NUMBERS)
+    return secrets.choice(ATTEMPT_NUMBERS)
 
 
-def find_origin(source: DeadLetterSource, payload: Opened) -> Origin:
+def find_origin(source: DeadLetterSource, payload: PlainPayload) -> Origin:
     """Compare the origin in an unedited payload with the source's topic."""
     kind, headers = source.broker.kind, payload.headers
     if kind == "redis-streams" and (source.place_kind == "*" or REDIS_FIELDS in dict(headers)):
@@ -43,22 +43,24 @@ def describe_conflict(source: DeadLetterSource, conflict: str) -> str:
     return f"It failed in {conflict}, but this source sends to {source.topic}."[:500]
 
 
-def outgoing(opened: Opened, attempt: RedriveAttempt, origin: Origin, *, deliveries: int) -> Outgoing:
+def build_outgoing(
+    payload: PlainPayload, attempt: RedriveAttempt, origin: Origin, *, deliveries: int
+) -> OutgoingMessage:
     """Build the message for this attempt. `deliveries` is how often this dead letter was sent and then reopened."""
     letter, source = attempt.letter, attempt.letter.source
-    ours: Headers = (
+    registry_headers: Headers = (
         (ATTEMPT, str(attempt.pk)),
         (ROOT, str(letter.root_id or letter.pk)),
         (NUMBER, str(letter.redrive_count + deliveries + 1)),
     )
     keeps_partition = source.partitioner == DeadLetterSource.Partitioner.ORIGINAL
-    return Outgoing(
-        opened.body,
-        (*failure_headers.stripped(opened.headers, source.broker.kind), *ours),
-        opened.key,
+    return OutgoingMessage(
+        payload.body,
+        (*failure_headers.strip(payload.headers, source.broker.kind), *registry_headers),
+        payload.key,
         attempt.wire_id,
         # A broker that removes duplicates must not take a reopened message for its earlier delivery.
-        once=f"{letter.pk}.{deliveries}" if deliveries else str(letter.pk),
+        deduplication_id=f"{letter.pk}.{deliveries}" if deliveries else str(letter.pk),
         routing_key=origin.routing_key,
         partition=origin.partition if keeps_partition else None,
         partitioner=DeadLetterSource.Partitioner.MURMUR2 if keeps_partition else source.partitioner,

@@ -14,8 +14,8 @@ from django.utils import timezone
 from registry import permissions
 from registry.dead_letters import actions, guarantees, payloads, refreshing
 from registry.dead_letters.redrives import differences
-from registry.dead_letters.redrives.route import Clause, Route, route_of
-from registry.dead_letters.redrives.selector import Selector, in_time
+from registry.dead_letters.redrives.route import Clause, Route, load_route
+from registry.dead_letters.redrives.selector import Selector, limit_duration
 from registry.models import DeadLetter, DeadLetterSource, PayloadEdit, Person, RedriveItem, RedriveJob
 from registry.record.findings import Problem
 from registry.services.live.board import Breaker
@@ -161,7 +161,7 @@ class Plan:
 
     @property
     def not_sent(self) -> int:
-        return sum(each.letters for each in self.forbidden)
+        return sum(group.letters for group in self.forbidden)
 
     @property
     def skipped(self) -> int:
@@ -173,8 +173,8 @@ class Plan:
 
     def kept(self) -> dict[str, Any]:
         """Return the plan as JSON, as it is stored with the redrive."""
-        told: dict[str, Any] = _plain(asdict(self))
-        return told
+        plan_json: dict[str, Any] = _to_json(asdict(self))
+        return plan_json
 
 
 def make_plan(
@@ -187,104 +187,109 @@ def make_plan(
 ) -> Plan:
     """Compute the plan in a constant number of statements, apart from refreshing stale messages. Raises Invalid."""
     permissions.require_redriver(by)
-    route = route_of(source)
-    chosen = selector.of(source)
-    found = chosen.of_state(State.OPEN).order_by()
+    route = load_route(source)
+    selection = selector.select(source)
+    letters = selection.of_state(State.OPEN).order_by()
     fix = "Choose fewer, by cause or time range."
-    with in_time(MAX_PLAN_MS, Problem("letters", "are too many to check", fix)):
-        total = _up_to_most(found)
-        found = found if total <= MAX_LETTERS else found.none()
-        origins, stale = _count_origins(source, found)
-        found = found.exclude(origin_conflict__gt="")
-        failures = _failures(found, route, sends_forbidden=sends_forbidden)
-        counted = _together(failures)
-        sendable = _sent(found, route, failures)
-        overtaken = _overtaken(source, sendable) if counted["keyed"] else Overtaken()
-        own_differences = _count_differences(sendable) if counted.pop("differing") else []
-        others = _up_to_most(chosen.exclude(state=State.OPEN).order_by())
-    sending = counted.pop("letters")
+    with limit_duration(MAX_PLAN_MS, Problem("letters", "are too many to check", fix)):
+        total = _count_capped(letters)
+        letters = letters if total <= MAX_LETTERS else letters.none()
+        origins, stale = _count_origins(source, letters)
+        letters = letters.exclude(origin_conflict__gt="")
+        failures = _group_failures(letters, route, sends_forbidden=sends_forbidden)
+        counts = _sum_counts(failures)
+        sendable = _select_sendable(letters, route, failures)
+        overtaken = _count_overtaken(source, sendable) if counts["keyed"] else Overtaken()
+        letter_differences = _count_differences(sendable) if counts.pop("differing") else []
+        others = _count_capped(selection.exclude(state=State.OPEN).order_by())
+    sending = counts.pop("letters")
     from_elsewhere = sum(origin.letters for origin in origins)
     common_differences = [Difference(text, sending) for text in differences.describe_common_differences(source)]
     rate = rate_per_minute or route.rate_per_minute
-    grade = guarantees.grade(route)
+    grade = guarantees.get_redrive_guarantee(route)
     return Plan(
         broker=source.broker.slug,
         topic=source.topic,
         topic_kind=source.topic_kind,
         version=route.release.revision.version if route.release else "",
-        refusals=tuple(_refusals(route, sending, total, from_elsewhere=from_elsewhere, stale=stale)),
+        refusals=tuple(_list_refusals(route, sending, total, from_elsewhere=from_elsewhere, stale=stale)),
         total=total,
         others=others,
         from_elsewhere=from_elsewhere,
         other_origins=tuple(origins[:MAX_LISTED]),
         sending=sending,
-        differences=(*own_differences[:MAX_LISTED], *common_differences),
-        has_more_differences=len(own_differences) > MAX_LISTED,
+        differences=(*letter_differences[:MAX_LISTED], *common_differences),
+        has_more_differences=len(letter_differences) > MAX_LISTED,
         window=route.record.deduplication.window or "",
-        forbidden=_forbidden(failures),
+        forbidden=_list_forbidden(failures),
         is_ordered=route.is_ordered,
         overtaken=overtaken,
         breakers=route.breakers(),
-        waits_for_breaker=route.open_breaker(),
+        waits_for_breaker=route.describe_open_breaker(),
         rate_per_minute=rate,
         rate_because=route.rate_because,
         rate_limit=route.limit[0] if route.limit else None,
-        expected_seconds=expected_seconds(source, sending, rate),
-        second_because=second_because(route, sending, counted["edited"], by=by),
+        expected_seconds=estimate_seconds(source, sending, rate),
+        second_because=explain_second_person(route, sending, counts["edited"], by=by),
         grade=grade.name,
         grade_because=grade.sentence,
-        **counted,
+        **counts,
     )
 
 
-def second_because(route: Route, sending: int, edited: int, *, by: Person, besides: RedriveJob | None = None) -> str:
+def explain_second_person(
+    route: Route, sending: int, edited: int, *, by: Person, exclude_job: RedriveJob | None = None
+) -> str:
     """Return why a second user must approve this redrive, or "" if none is needed."""
     integration = route.source.integration
-    alone = _sent_alone(route.source, by, besides) if sending else 0
-    together = sending + alone
-    before = f"together with the {alone:,} that {by.name} sent alone in the last 24 hours, " if alone else ""
+    sent_alone = _count_sent_alone(route.source, by, exclude_job) if sending else 0
+    total = sending + sent_alone
+    prefix = f"together with the {sent_alone:,} that {by.name} sent alone in the last 24 hours, " if sent_alone else ""
     reasons = (
         (integration.is_critical, f"{integration.name} is critical"),
-        (together > actions.MANY, f"{before}{together:,} messages are more than {actions.MANY}"),
+        (
+            total > actions.SECOND_PERSON_THRESHOLD,
+            f"{prefix}{total:,} messages are more than {actions.SECOND_PERSON_THRESHOLD}",
+        ),
         (edited > 0, "it contains an edited message" if edited == 1 else f"{edited:,} of them are edited"),
         (not route.is_idempotent, "the design does not state that processing a message twice is safe"),
     )
-    return "; ".join(why for holds, why in reasons if holds)
+    return "; ".join(reason for applies, reason in reasons if applies)
 
 
-def _sent_alone(source: DeadLetterSource, by: Person, besides: RedriveJob | None) -> int:
+def _count_sent_alone(source: DeadLetterSource, by: Person, exclude_job: RedriveJob | None) -> int:
     """Count the messages of this source in the user's redrives of the last day that no second user approved."""
-    begun = {"job__source": source, "job__requested_by": by, "job__started_at__gt": timezone.now() - actions.A_DAY}
-    found = RedriveItem.objects.filter(job__needs_second=False, **begun).exclude(job=besides)
-    stay = (RedriveItem.State.SKIPPED, RedriveItem.State.REFUSED, RedriveItem.State.CANCELLED)
-    return found.exclude(state__in=stay).order_by()[:MAX_LETTERS].count()
+    filters = {"job__source": source, "job__requested_by": by, "job__started_at__gt": timezone.now() - actions.A_DAY}
+    items = RedriveItem.objects.filter(job__needs_second=False, **filters).exclude(job=exclude_job)
+    unsent_states = (RedriveItem.State.SKIPPED, RedriveItem.State.REFUSED, RedriveItem.State.CANCELLED)
+    return items.exclude(state__in=unsent_states).order_by()[:MAX_LETTERS].count()
 
 
-def expected_seconds(source: DeadLetterSource, count: int, rate_per_minute: int) -> int:
+def estimate_seconds(source: DeadLetterSource, count: int, rate_per_minute: int) -> int:
     """Estimate the duration: the waiting times after the first waves, then the rest at its rate."""
-    graces = sum(count > sent for sent in (1, 11))
-    return graces * round(grace(source).total_seconds()) + -(-count * 60 // rate_per_minute)
+    graces = sum(count > wave_end for wave_end in (1, 11))
+    return graces * round(get_grace_period(source).total_seconds()) + -(-count * 60 // rate_per_minute)
 
 
-def grace(source: DeadLetterSource) -> timedelta:
+def get_grace_period(source: DeadLetterSource) -> timedelta:
     """Return how long to wait whether the first messages fail again before more are sent."""
     return timedelta(seconds=min(source.returns_within_seconds, MAX_GRACE_S))
 
 
-def _refusals(route: Route, sending: int, total: int, *, from_elsewhere: int, stale: int) -> list[str]:
-    found = [route.refusal] if route.refusal else []
+def _list_refusals(route: Route, sending: int, total: int, *, from_elsewhere: int, stale: int) -> list[str]:
+    refusals = [route.refusal] if route.refusal else []
     if not total:
-        found.append("None of these messages is open.")
+        refusals.append("None of these messages is open.")
     elif total > MAX_LETTERS:
-        found.append(f"One redrive sends at most {MAX_LETTERS:,} messages; choose fewer.")
+        refusals.append(f"One redrive sends at most {MAX_LETTERS:,} messages; choose fewer.")
     elif stale:
         unchecked = f"{stale:,} of these messages are still being checked. Try again in a minute."
-        found.append(payloads.why_sealed(route.source) or unchecked)
+        refusals.append(payloads.find_decryption_problem(route.source) or unchecked)
     elif from_elsewhere == total:
-        found.append(f"All of these messages failed elsewhere than in {route.source.topic}.")
+        refusals.append(f"All of these messages failed elsewhere than in {route.source.topic}.")
     elif not sending:
-        found.append("The design says not to retry these. Give a reason to send them anyway.")
-    return found
+        refusals.append("The design says not to retry these. Give a reason to send them anyway.")
+    return refusals
 
 
 def _count_origins(source: DeadLetterSource, letters: QuerySet[DeadLetter]) -> tuple[list[OtherOrigin], int]:
@@ -302,19 +307,19 @@ def _count_origins(source: DeadLetterSource, letters: QuerySet[DeadLetter]) -> t
 
 
 def _count_differences(letters: QuerySet[DeadLetter]) -> list[Difference]:
-    chosen, parameters = letters.values("differences").query.sql_with_params()
+    letters_sql, parameters = letters.values("differences").query.sql_with_params()
     with connection.cursor() as cursor:
-        cursor.execute(_DIFFERENCES.format(chosen=chosen), [*parameters, MAX_LISTED + 1])
+        cursor.execute(_DIFFERENCES.format(chosen=letters_sql), [*parameters, MAX_LISTED + 1])
         return [Difference(*row) for row in cursor.fetchall()]
 
 
-def _up_to_most(found: QuerySet[DeadLetter]) -> int:
+def _count_capped(letters: QuerySet[DeadLetter]) -> int:
     """Count the messages, but stop at MAX_LETTERS + 1."""
-    return found[: MAX_LETTERS + 1].count()
+    return letters[: MAX_LETTERS + 1].count()
 
 
 @dataclass(frozen=True, slots=True)
-class _Failure:
+class _FailureGroup:
     """The counts of messages with the same error, and the clause that forbids to retry them."""
 
     status: str | None
@@ -323,7 +328,7 @@ class _Failure:
     counts: Mapping[str, Any]
 
 
-def _failures(found: QuerySet[DeadLetter], route: Route, *, sends_forbidden: bool) -> list[_Failure]:
+def _group_failures(letters: QuerySet[DeadLetter], route: Route, *, sends_forbidden: bool) -> list[_FailureGroup]:
     """Group the messages by status and code, as far as the error tables list them. One group for all if the tables
     forbid nothing.
     """
@@ -343,20 +348,27 @@ def _failures(found: QuerySet[DeadLetter], route: Route, *, sends_forbidden: boo
         "unknown_origin": Count("pk", filter=Q(origin_conflict__isnull=True)),
         "differing": Count("pk", filter=~Q(differences=[])),
     }
-    looked_at: Any = found.annotate(is_edited=Exists(edits), problem=problem)
+    annotated_letters: Any = letters.annotate(is_edited=Exists(edits), problem=problem)
     if sends_forbidden or not route.forbids:
-        return [_Failure(None, None, None, looked_at.aggregate(**counts))]
-    alike = looked_at.annotate(**route.failures()).values("failed_status", "failed_code").annotate(**counts).order_by()
-    return [_failure(row.pop("failed_status"), row.pop("failed_code"), row, route) for row in alike]
+        return [_FailureGroup(None, None, None, annotated_letters.aggregate(**counts))]
+    rows = (
+        annotated_letters.annotate(**route.build_failure_annotations())
+        .values("failed_status", "failed_code")
+        .annotate(**counts)
+        .order_by()
+    )
+    return [_build_failure_group(row.pop("failed_status"), row.pop("failed_code"), row, route) for row in rows]
 
 
-def _failure(status: str | None, code: str | None, counts: Mapping[str, Any], route: Route) -> _Failure:
-    return _Failure(status, code, route.clause(status, code), counts)
+def _build_failure_group(
+    status: str | None, code: str | None, counts: Mapping[str, Any], route: Route
+) -> _FailureGroup:
+    return _FailureGroup(status, code, route.find_forbidding_clause(status, code), counts)
 
 
-def _together(failures: list[_Failure]) -> dict[str, Any]:
+def _sum_counts(failures: list[_FailureGroup]) -> dict[str, Any]:
     """Add up the counts of the messages that would be sent."""
-    sent = [each.counts for each in failures if each.clause is None]
+    sendable_counts = [group.counts for group in failures if group.clause is None]
     numbers = (
         "letters",
         "older_than_window",
@@ -368,53 +380,64 @@ def _together(failures: list[_Failure]) -> dict[str, Any]:
         "differing",
     )
     return {
-        **{name: sum(each[name] for each in sent) for name in numbers},
-        "oldest_at": min(filter(None, (each["oldest_at"] for each in sent)), default=None),
-        "newest_at": max(filter(None, (each["newest_at"] for each in sent)), default=None),
+        **{name: sum(counts[name] for counts in sendable_counts) for name in numbers},
+        "oldest_at": min(filter(None, (counts["oldest_at"] for counts in sendable_counts)), default=None),
+        "newest_at": max(filter(None, (counts["newest_at"] for counts in sendable_counts)), default=None),
     }
 
 
-def _forbidden(failures: list[_Failure]) -> tuple[Forbidden, ...]:
+def _list_forbidden(failures: list[_FailureGroup]) -> tuple[Forbidden, ...]:
     counts: dict[Clause, int] = {}
-    for each in failures:
-        if each.clause:
-            counts[each.clause] = counts.get(each.clause, 0) + each.counts["letters"]
-    by_count = sorted(counts.items(), key=lambda each: (-each[1], str(each[0])))
+    for group in failures:
+        if group.clause:
+            counts[group.clause] = counts.get(group.clause, 0) + group.counts["letters"]
+    by_count = sorted(counts.items(), key=lambda pair: (-pair[1], str(pair[0])))
     return tuple(Forbidden(str(clause), **asdict(clause), letters=count) for clause, count in by_count)
 
 
-def _sent(found: QuerySet[DeadLetter], route: Route, failures: list[_Failure]) -> QuerySet[DeadLetter]:
+def _select_sendable(
+    letters: QuerySet[DeadLetter], route: Route, failures: list[_FailureGroup]
+) -> QuerySet[DeadLetter]:
     """Select the messages that would be sent."""
-    left_out = [each for each in failures if each.clause]
-    if not left_out:
-        return found
-    alike = [_same("failed_status", each.status) & _same("failed_code", each.code) for each in left_out]
+    forbidden_groups = [group for group in failures if group.clause]
+    if not forbidden_groups:
+        return letters
+    conditions = [
+        _filter_equal("failed_status", group.status) & _filter_equal("failed_code", group.code)
+        for group in forbidden_groups
+    ]
     # exclude() would also remove messages without a status.
-    is_left_out = Case(When(reduce(or_, alike), then=Value(True)), default=Value(False))
-    return found.annotate(**route.failures()).annotate(is_left_out=is_left_out).filter(is_left_out=False)
+    is_left_out = Case(When(reduce(or_, conditions), then=Value(True)), default=Value(False))
+    return (
+        letters.annotate(**route.build_failure_annotations())
+        .annotate(is_left_out=is_left_out)
+        .filter(is_left_out=False)
+    )
 
 
-def _same(name: str, value: str | None) -> Q:
+def _filter_equal(name: str, value: str | None) -> Q:
     return Q(**{f"{name}__isnull": True}) if value is None else Q(**{name: value})
 
 
-def _overtaken(source: DeadLetterSource, found: QuerySet[DeadLetter]) -> Overtaken:
+def _count_overtaken(source: DeadLetterSource, letters: QuerySet[DeadLetter]) -> Overtaken:
     """Count the overtaken messages. Only dead letters are known here."""
-    chosen, asked = found.exclude(ordering_key="").values("ordering_key", "died_at").query.sql_with_params()
-    done: list[Any] = [source.pk, [State.RESOLVED, State.PRESUMED_RESOLVED]]
+    letters_sql, letter_params = (
+        letters.exclude(ordering_key="").values("ordering_key", "died_at").query.sql_with_params()
+    )
+    resolved_params: list[Any] = [source.pk, [State.RESOLVED, State.PRESUMED_RESOLVED]]
     with connection.cursor() as cursor:
-        cursor.execute(_OVERTAKEN.format(chosen=chosen), [*asked, *done])
+        cursor.execute(_OVERTAKEN.format(chosen=letters_sql), [*letter_params, *resolved_params])
         keys, count, examples = cursor.fetchone()
     return Overtaken(keys, count, tuple((examples or [])[:EXAMPLES]))
 
 
-def _plain(value: Any) -> Any:
+def _to_json(value: Any) -> Any:
     match value:
         case datetime():
             return value.isoformat()
         case dict():
-            return {name: _plain(each) for name, each in value.items()}
+            return {name: _to_json(member) for name, member in value.items()}
         case list() | tuple():
-            return [_plain(each) for each in value]
+            return [_to_json(element) for element in value]
         case _:
             return value

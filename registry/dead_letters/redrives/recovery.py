@@ -10,70 +10,81 @@ from registry import permissions
 from registry.dead_letters import ledger
 from registry.dead_letters.redrives import jobs
 from registry.dead_letters.redrives.gathering import CHUNK
-from registry.dead_letters.redrives.waves import waiting_items
+from registry.dead_letters.redrives.waves import select_waiting_items
 from registry.models import DeadLetter, DeadLetterSource, Person, RedriveAttempt, RedriveItem, RedriveJob
 
-NOBODY_SAID = "The worker stopped before it recorded the result."
-UNSEEN = "Its retention period ended before its dead letters were read again."
+NO_RESULT_REASON = "The worker stopped before it recorded the result."
+UNREAD_REASON = "Its retention period ended before its dead letters were read again."
 SKIPPED_NUMBERS = 10_000_000
-PRESUMED_AT_ONCE = 2_000
-Letter = DeadLetter.State
-Item = RedriveItem.State
-Job = RedriveJob.State
-Tried = RedriveAttempt.State
+PRESUME_BATCH_SIZE = 2_000
+LetterState = DeadLetter.State
+ItemState = RedriveItem.State
+JobState = RedriveJob.State
+AttemptState = RedriveAttempt.State
 
 
-def sweep(*, at: datetime | None = None) -> int:
+def expire_attempts(*, at: datetime | None = None) -> int:
     """Mark attempts as unknown if their worker didn't record a result in time. Return how many."""
-    swept = 0
-    while count := _sweep(at or timezone.now()):
-        swept += count
-    return swept
+    total = 0
+    while count := _expire_chunk(at or timezone.now()):
+        total += count
+    return total
 
 
-def presume(*, at: datetime | None = None) -> int:
+def presume_resolved(*, at: datetime | None = None) -> int:
     """Presume that messages were processed if they didn't fail again in time. Return how many.
 
     This requires that the dead letter queue was read to its end after that time. If the source isn't read any more, its
     messages stay "sent" until their retention is over.
     """
-    now, presumed = at or timezone.now(), 0
-    for source in DeadLetterSource.objects.filter(Exists(_published().filter(source=OuterRef("pk")))):
-        sent, returns_within = _published().filter(source=source), timedelta(seconds=source.returns_within_seconds)
+    now, count = at or timezone.now(), 0
+    for source in DeadLetterSource.objects.filter(Exists(_select_published().filter(source=OuterRef("pk")))):
+        sent_letters, returns_within = (
+            _select_published().filter(source=source),
+            timedelta(seconds=source.returns_within_seconds),
+        )
         if source.read_through_at:
             before = min(now, source.read_through_at) - returns_within
-            presumed += _presume(sent.filter(moved_at__lte=before), "It did not fail again.", now)
-        over = sent.filter(payload__kept_since__lt=now - timedelta(days=source.retention_days))
-        presumed += _presume(over.filter(moved_at__lte=now - returns_within), UNSEEN, now)
-    return presumed
+            count += _mark_presumed(sent_letters.filter(moved_at__lte=before), "It did not fail again.", now)
+        past_retention = sent_letters.filter(payload__kept_since__lt=now - timedelta(days=source.retention_days))
+        count += _mark_presumed(past_retention.filter(moved_at__lte=now - returns_within), UNREAD_REASON, now)
+    return count
 
 
-def _presume(sent: QuerySet[DeadLetter], why: str, now: datetime) -> int:
-    presumed = 0
-    while keys := list(sent.order_by("moved_at").values_list("pk", flat=True)[:PRESUMED_AT_ONCE]):
-        presumed += ledger.move_all(keys, Letter.PUBLISHED, Letter.PRESUMED_RESOLVED, why=why, at=now)
-    return presumed
+def _mark_presumed(letters: QuerySet[DeadLetter], reason: str, now: datetime) -> int:
+    count = 0
+    while keys := list(letters.order_by("moved_at").values_list("pk", flat=True)[:PRESUME_BATCH_SIZE]):
+        count += ledger.move_all(keys, LetterState.PUBLISHED, LetterState.PRESUMED_RESOLVED, reason=reason, at=now)
+    return count
 
 
-def _published() -> QuerySet[DeadLetter]:
-    return DeadLetter.objects.of_state(Letter.PUBLISHED)
+def _select_published() -> QuerySet[DeadLetter]:
+    return DeadLetter.objects.of_state(LetterState.PUBLISHED)
 
 
 @transaction.atomic
-def _sweep(now: datetime, *, before: datetime | None = None, why: str = NOBODY_SAID) -> int:
-    over = RedriveAttempt.objects.filter(state=Tried.CLAIMED, lease_until__lte=before or now).order_by("pk")
-    held = list(over.select_for_update(skip_locked=True)[:CHUNK])
-    RedriveAttempt.objects.filter(pk__in=[each.pk for each in held]).update(
-        state=Tried.UNKNOWN, settled_at=now, why=why
+def _expire_chunk(now: datetime, *, before: datetime | None = None, reason: str = NO_RESULT_REASON) -> int:
+    overdue_attempts = RedriveAttempt.objects.filter(
+        state=AttemptState.CLAIMED, lease_until__lte=before or now
+    ).order_by("pk")
+    attempts = list(overdue_attempts.select_for_update(skip_locked=True)[:CHUNK])
+    RedriveAttempt.objects.filter(pk__in=[attempt.pk for attempt in attempts]).update(
+        state=AttemptState.UNKNOWN, settled_at=now, why=reason
     )
-    ledger.move_all([each.letter_id for each in held], Letter.PUBLISHING, Letter.UNCERTAIN, why=why, at=now)
-    items = RedriveItem.objects.filter(pk__in=[each.item_id for each in held], state=Item.SENDING)
-    items.update(state=Item.UNCERTAIN, note=why)
-    return len(held)
+    ledger.move_all(
+        [attempt.letter_id for attempt in attempts],
+        LetterState.PUBLISHING,
+        LetterState.UNCERTAIN,
+        reason=reason,
+        at=now,
+    )
+    items = RedriveItem.objects.filter(pk__in=[attempt.item_id for attempt in attempts], state=ItemState.SENDING)
+    items.update(state=ItemState.UNCERTAIN, note=reason)
+    return len(attempts)
 
 
 @transaction.atomic
-def restored(*, by: Person, why: str = "The database was restored from a backup.") -> tuple[int, int]:
+def recover_after_restore(*, by: Person, reason: str = "The database was restored from a backup.") -> tuple[int, int]:
     """Prepare redrives after a restore from a backup, because it is unknown what was sent since. Return the number of
     messages and redrives affected.
 
@@ -81,28 +92,28 @@ def restored(*, by: Person, why: str = "The database was restored from a backup.
     """
     permissions.require_restore_confirmer(by)
     now = timezone.now()
-    begun_jobs = RedriveJob.objects.exclude(state__in=(Job.DRAFT, *jobs.ENDED)).select_for_update(
+    started_jobs = RedriveJob.objects.exclude(state__in=(JobState.DRAFT, *jobs.ENDED)).select_for_update(
         no_key=True, of=("self",)
     )
-    held = list(begun_jobs.order_by("pk"))
+    locked_jobs = list(started_jobs.order_by("pk"))
     letters = 0
-    while count := _sweep(now, before=now + timedelta(days=366), why=why):
+    while count := _expire_chunk(now, before=now + timedelta(days=366), reason=reason):
         letters += count
-    begun = [each for each in held if each.total and (each.approved_by_id or not each.needs_second)]
-    letters += sum(_in_doubt(each, why, now) for each in begun)
-    _number_from_afar()
-    return letters, jobs.halt_all(why, by=by)
+    sending_jobs = [job for job in locked_jobs if job.total and (job.approved_by_id or not job.needs_second)]
+    letters += sum(_mark_uncertain(job, reason, now) for job in sending_jobs)
+    _skip_id_range()
+    return letters, jobs.halt_all(reason, by=by)
 
 
-def _in_doubt(job: RedriveJob, why: str, now: datetime) -> int:
+def _mark_uncertain(job: RedriveJob, reason: str, now: datetime) -> int:
     """Mark messages as uncertain that were waiting when the backup was made, as they may have been sent afterwards."""
-    waiting = waiting_items(job)
+    waiting = select_waiting_items(job)
     keys = list(waiting.values_list("letter_id", flat=True))
-    waiting.update(state=Item.UNCERTAIN, note=why)
-    return ledger.move_all(keys, Letter.QUEUED, Letter.UNCERTAIN, why=why, at=now)
+    waiting.update(state=ItemState.UNCERTAIN, note=reason)
+    return ledger.move_all(keys, LetterState.QUEUED, LetterState.UNCERTAIN, reason=reason, at=now)
 
 
-def _number_from_afar() -> None:
+def _skip_id_range() -> None:
     """Skip a range of primary keys. Messages sent after the backup refer to keys this database doesn't know, which must
     not be assigned again.
     """

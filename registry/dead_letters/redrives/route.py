@@ -22,7 +22,7 @@ from registry.services.live.board import Breaker
 
 NO_RETRY = frozenset({"fix_request", "alert_and_stop", "check_resource", "skip_as_duplicate", "escalate"})
 """Actions in an error table that mean that retrying the unchanged message is useless."""
-IN_WORDS = {
+ACTION_LABELS = {
     "fix_request": "fix the request",
     "alert_and_stop": "alert and stop",
     "check_resource": "check the resource",
@@ -31,15 +31,15 @@ IN_WORDS = {
 }
 SHARE_PERCENT = 50
 """The share of the contract's rate limit that a redrive uses by default. The rest is left for regular traffic."""
-RATE_PER_MINUTE = 60
+DEFAULT_RATE_PER_MINUTE = 60
 """The default rate if the design states no limit."""
 OPEN = ("open", "forced_open")
 # A number only counts as a status in a context such as `HTTP 422`, `status code: 422`, `(422)` or `422 Client Error`.
-_SAID = r"(?:\m(?:http\w*|\w*status\w*|\w*code|answered|returned)\M[^0-9a-z]{0,12})"
-_MORE = r"(?:\m(?:status|code|error|[12](?:\.[01])?)\M[^0-9a-z]{1,6})*"
-_STATUS = rf"(?i)(?:{_SAID}{_MORE}|[(\[]|^)([1-5][0-9][0-9])\M(?!\s*(?:ms|s|%))"
-_THEN = "client error|server error|bad request|unprocessable|not found|conflict|gone"
-_STATUS_THEN = rf"(?i)\m([1-5][0-9][0-9])\M:? (?:{_THEN})"
+_STATUS_KEYWORD = r"(?:\m(?:http\w*|\w*status\w*|\w*code|answered|returned)\M[^0-9a-z]{0,12})"
+_STATUS_FILLER = r"(?:\m(?:status|code|error|[12](?:\.[01])?)\M[^0-9a-z]{1,6})*"
+_STATUS = rf"(?i)(?:{_STATUS_KEYWORD}{_STATUS_FILLER}|[(\[]|^)([1-5][0-9][0-9])\M(?!\s*(?:ms|s|%))"
+_STATUS_PHRASES = "client error|server error|bad request|unprocessable|not found|conflict|gone"
+_STATUS_BEFORE_PHRASE = rf"(?i)\m([1-5][0-9][0-9])\M:? (?:{_STATUS_PHRASES})"
 
 
 @dataclass(frozen=True, slots=True)
@@ -57,7 +57,7 @@ class Clause:
         return self.action in NO_RETRY
 
     def __str__(self) -> str:
-        return f"{self.contract}: {' '.join(filter(None, (self.status, self.code)))}, {IN_WORDS[self.action]}"
+        return f"{self.contract}: {' '.join(filter(None, (self.status, self.code)))}, {ACTION_LABELS[self.action]}"
 
 
 @dataclass(frozen=True)
@@ -70,16 +70,16 @@ class Route:
 
     @cached_property
     def topic(self) -> Topic | None:
-        return next((each for each in self.record.topics if each.name == self.source.topic), None)
+        return next((topic for topic in self.record.topics if topic.name == self.source.topic), None)
 
     @cached_property
     def refusal(self) -> str:
         """Why nothing may be sent, or "". Message headers never choose the destination."""
-        source, place = self.source, self.source.broker.environment.name
+        source, environment_name = self.source, self.source.broker.environment.name
         if self.release is None:
-            return f"Nothing of {source.integration.name} is served in {place}, so no design names {source.topic}."
+            return f"Nothing of {source.integration.name} is served in {environment_name}, so no design names {source.topic}."
         if self.topic is None:
-            return f"The design in force in {place} no longer names {source.topic}."
+            return f"The design in force in {environment_name} no longer names {source.topic}."
         if not (source.is_active and source.broker.is_active):
             return "This source, or its broker, is switched off."
         if not source.reads:
@@ -94,26 +94,28 @@ class Route:
         none.
         """
         writer = self.topic.producer if self.topic else None
-        readers = {each for event in self.record.events if event.published_by == writer for each in event.consumed_by}
-        named = tuple(each for each in self.record.contracts if each.name)
-        return tuple(each for each in named if each.consumer in readers) or named
+        readers = {
+            consumer for event in self.record.events if event.published_by == writer for consumer in event.consumed_by
+        }
+        named_contracts = tuple(contract for contract in self.record.contracts if contract.name)
+        return tuple(contract for contract in named_contracts if contract.consumer in readers) or named_contracts
 
     @cached_property
     def is_idempotent(self) -> bool:
         """Whether processing a message twice has the same effect as processing it once."""
         if self.contracts:
-            return all(each.idempotent for each in self.contracts)
+            return all(contract.idempotent for contract in self.contracts)
         return self.record.deduplication.strategy not in (None, "none")
 
     @cached_property
     def window(self) -> timedelta | None:
         """How long consumers recognize duplicates."""
-        stated = self.record.deduplication.window
-        return timedelta(seconds=to_seconds(stated)) if stated else None
+        window = self.record.deduplication.window
+        return timedelta(seconds=to_seconds(window)) if window else None
 
     @cached_property
     def is_ordered(self) -> bool:
-        order = next((each for each in self.record.ordering if each.topic == self.source.topic), None)
+        order = next((ordering for ordering in self.record.ordering if ordering.topic == self.source.topic), None)
         return order is not None and order.guarantee not in (None, "none")
 
     @cached_property
@@ -122,16 +124,16 @@ class Route:
         if self.release is None:
             return None
         served: dict[str, Any] = json.loads(bytes(self.release.body))["contracts"]
-        stated = [
-            (limit, each.name or "")
-            for each in self.contracts
-            if (limit := served.get(each.name or "", {}).get("rate_limit", {}).get("requests_per_minute"))
+        limits = [
+            (limit, contract.name or "")
+            for contract in self.contracts
+            if (limit := served.get(contract.name or "", {}).get("rate_limit", {}).get("requests_per_minute"))
         ]
-        return min(stated, default=None)
+        return min(limits, default=None)
 
     @property
     def rate_per_minute(self) -> int:
-        return max(1, self.limit[0] * SHARE_PERCENT // 100) if self.limit else RATE_PER_MINUTE
+        return max(1, self.limit[0] * SHARE_PERCENT // 100) if self.limit else DEFAULT_RATE_PER_MINUTE
 
     @property
     def rate_because(self) -> str:
@@ -141,82 +143,90 @@ class Route:
 
     def breakers(self) -> dict[str, list[Breaker]]:
         """The circuit breakers of the contracts, as reported by the instances."""
-        found = board.load_breakers(self.source.integration, self.source.broker.environment)
-        return {each.name: found[each.name] for each in self.contracts if each.name and each.name in found}
+        by_contract = board.load_breakers(self.source.integration, self.source.broker.environment)
+        return {
+            contract.name: by_contract[contract.name]
+            for contract in self.contracts
+            if contract.name and contract.name in by_contract
+        }
 
-    def open_breaker(self) -> str:
+    def describe_open_breaker(self) -> str:
         """Describe the circuit breaker that is open, or return ""."""
         for contract, states in self.breakers().items():
-            count = sum(each.instances for each in states if each.state in OPEN)
+            count = sum(breaker.instances for breaker in states if breaker.state in OPEN)
             if count:
-                of = sum(each.instances for each in states)
-                return f"The breaker of {contract} is open in {count} of {of} {'instance' if of == 1 else 'instances'}."
+                total = sum(breaker.instances for breaker in states)
+                return f"The breaker of {contract} is open in {count} of {total} {'instance' if total == 1 else 'instances'}."
         return ""
 
     @property
     def forbids(self) -> bool:
         """Whether the error tables forbid to retry any error."""
-        return any(row.action in NO_RETRY for each in self.contracts for row in each.errors)
+        return any(row.action in NO_RETRY for contract in self.contracts for row in contract.errors)
 
     @property
-    def silence(self) -> str:
+    def no_clause_reason(self) -> str:
         """Why the design says nothing about errors, or "" if it has an error table."""
         if self.release is None:
             return "No design is in force here."
-        has_table = any(each.errors for each in self.contracts)
+        has_table = any(contract.errors for contract in self.contracts)
         return "" if has_table else "The design in force has no error table."
 
-    def says(self, status: str | None, code: str | None) -> Clause | None:
+    def find_clause(self, status: str | None, code: str | None) -> Clause | None:
         """Return the clause for this error, or None if the design has none."""
         for contract in self.contracts:
-            row = _row(contract, status, code)
+            row = _find_error_row(contract, status, code)
             if row is not None:
                 return Clause(contract.name or "", row.status or "", row.code or "", row.action) if row.action else None
         return None
 
-    def clause(self, status: str | None, code: str | None) -> Clause | None:
+    def find_forbidding_clause(self, status: str | None, code: str | None) -> Clause | None:
         """Return the clause that forbids to retry this error, or None if it may be retried."""
-        said = self.says(status, code)
-        return said if said and said.forbids else None
+        clause = self.find_clause(status, code)
+        return clause if clause and clause.forbids else None
 
-    def failures(self) -> dict[str, Any]:
+    def build_failure_annotations(self) -> dict[str, Any]:
         """Return annotations for messages: `failed_status` and `failed_code`, extracted from the text of the error."""
         text = Concat("reason", Value(" "), "error_class", Value(" "), "message", output_field=CharField())
-        status = Coalesce(_found(text, _STATUS), _found(text, _STATUS_THEN))
-        codes = sorted({spelt for each in self.contracts for row in each.errors for spelt in _spellings(row)})
-        named = "|".join(map(re.escape, codes))
+        status = Coalesce(_extract(text, _STATUS), _extract(text, _STATUS_BEFORE_PHRASE))
+        codes = sorted(
+            {spelling for contract in self.contracts for row in contract.errors for spelling in _list_spellings(row)}
+        )
+        code_pattern = "|".join(map(re.escape, codes))
         return {
             "failed_status": status,
-            "failed_code": _found(text, rf"(?i)\m({named})\M") if codes else Value(None, output_field=CharField()),
+            "failed_code": _extract(text, rf"(?i)\m({code_pattern})\M")
+            if codes
+            else Value(None, output_field=CharField()),
         }
 
 
-def route_of(source: DeadLetterSource) -> Route:
+def load_route(source: DeadLetterSource) -> Route:
     """Return the current route of a source."""
     release = releases.get_in_force(source.integration, source.broker.environment)
     return Route(source, release, release.revision.record if release else DesignRecord())
 
 
-def _row(contract: Contract, status: str | None, code: str | None) -> ErrorRow | None:
+def _find_error_row(contract: Contract, status: str | None, code: str | None) -> ErrorRow | None:
     if code:
-        plain = _plain(code)
+        normalized_code = _normalize_code(code)
         for row in contract.errors:
-            if plain in {_plain(each) for each in _spellings(row)}:
+            if normalized_code in {_normalize_code(spelling) for spelling in _list_spellings(row)}:
                 return row
     return contract.find_error_row(int(status)) if status else None
 
 
-def _spellings(row: ErrorRow) -> set[str]:
+def _list_spellings(row: ErrorRow) -> set[str]:
     """Return the texts that may refer to a row in an error message: its code, or a gRPC status with and without
     underscores.
     """
-    words = {each for each in (row.code, row.status) if each and re.fullmatch(r"[A-Za-z]\w{3,}", each)}
-    return words | {each.replace("_", "") for each in words}
+    words = {word for word in (row.code, row.status) if word and re.fullmatch(r"[A-Za-z]\w{3,}", word)}
+    return words | {word.replace("_", "") for word in words}
 
 
-def _plain(word: str) -> str:
+def _normalize_code(word: str) -> str:
     return word.replace("_", "").lower()
 
 
-def _found(text: Any, pattern: str) -> Func:
+def _extract(text: Any, pattern: str) -> Func:
     return Func(text, Value(pattern), function="substring", output_field=CharField())

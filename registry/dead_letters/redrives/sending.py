@@ -14,25 +14,25 @@ from django.db.models import Exists, F, OuterRef, Q
 from django.utils import timezone
 
 from registry.dead_letters import connections, guarantees, restore_detection
-from registry.dead_letters.brokers import Broker, BrokerError, Sent
+from registry.dead_letters.brokers import Broker, BrokerError, SendStatus
 from registry.dead_letters.masking import Mask
-from registry.dead_letters.payloads import Opened, why_sealed
+from registry.dead_letters.payloads import PlainPayload, find_decryption_problem
 from registry.dead_letters.redrives.claiming import Claim, claim
 from registry.dead_letters.redrives.gathering import gather
-from registry.dead_letters.redrives.leases import Lease, Lost, Share, take
-from registry.dead_letters.redrives.plan import grace
-from registry.dead_letters.redrives.recovery import presume, sweep
-from registry.dead_letters.redrives.route import Route, route_of
-from registry.dead_letters.redrives.settling import Known, Told, settle_patiently
+from registry.dead_letters.redrives.leases import Lease, LostLease, RateShare, take
+from registry.dead_letters.redrives.plan import get_grace_period
+from registry.dead_letters.redrives.recovery import expire_attempts, presume_resolved
+from registry.dead_letters.redrives.route import Route, load_route
+from registry.dead_letters.redrives.settling import AttemptOutcome, SendResult, settle_with_retries
 from registry.dead_letters.redrives.waves import (
-    UNREAD,
-    go_on,
+    WAITING_FOR_READ,
+    advance_when_idle,
+    find_stop_reason,
     has_work,
     keep_waiting,
-    put_off,
-    set_back,
+    postpone,
+    postpone_without_lease,
     stop,
-    too_many_back,
     was_read,
 )
 from registry.errors import kind_and_place
@@ -42,22 +42,22 @@ from registry.services.text import truncate
 log = logging.getLogger(__name__)
 SLICE_S = 4.0
 """How many seconds a worker processes one redrive before it turns to the others."""
-MAX_WHY_LENGTH = 400
+MAX_REASON_LENGTH = 400
 MAX_UNREAD = timedelta(minutes=5)
 """How long a redrive continues, in addition to its grace period, while its dead letter queue can't be read and new
 failures would go unnoticed.
 """
-Item = RedriveItem.State
-Job = RedriveJob.State
+ItemState = RedriveItem.State
+JobState = RedriveJob.State
 
 
 def drive() -> int:
     """Run one cycle: mark attempts without a result as unknown, presume messages resolved, and continue all redrives.
     Return the number of messages sent.
     """
-    restore_detection.look()
-    sweep()
-    presume()
+    restore_detection.pause_if_restored()
+    expire_attempts()
+    presume_resolved()
     now = timezone.now()
     due = (
         RedriveJob.objects.needing_worker()
@@ -65,21 +65,21 @@ def drive() -> int:
         .filter(Q(next_send_at__isnull=True) | Q(next_send_at__lte=now))
     )
     return sum(
-        _advance_apart(key)
+        _advance_safely(key)
         for key in list(due.order_by(F("next_send_at").asc(nulls_first=True)).values_list("pk", flat=True))
     )
 
 
-def _advance_apart(job_pk: int) -> int:
+def _advance_safely(job_pk: int) -> int:
     """Continue one redrive, so that an error doesn't stop the others. The client's error text may contain a password,
     so it isn't shown.
     """
     try:
         return advance(job_pk)
-    except Exception as problem:
-        kind, where = kind_and_place(problem)
-        log.error("%s in redrive %s, at %s", kind, job_pk, where)
-        put_off(job_pk, f"{kind} while sending. See the worker's log.")
+    except Exception as error:
+        kind, location = kind_and_place(error)
+        log.error("%s in redrive %s, at %s", kind, job_pk, location)
+        postpone_without_lease(job_pk, f"{kind} while sending. See the worker's log.")
         return 0
 
 
@@ -90,10 +90,10 @@ def advance(job_pk: int, *, seconds: float = SLICE_S) -> int:
         return 0
     until = time.monotonic() + seconds
     try:
-        if lease.job.state == Job.SELECTING:
+        if lease.job.state == JobState.SELECTING:
             gather(lease, until)
         return _send_waves(lease, until)
-    except Lost:
+    except LostLease:
         return 0
     finally:
         RedriveJob.objects.filter(pk=job_pk, fence=lease.fence).update(lease_until=None)
@@ -101,54 +101,66 @@ def advance(job_pk: int, *, seconds: float = SLICE_S) -> int:
 
 def _send_waves(lease: Lease, until: float) -> int:
     """Send messages at the allowed rate until none is left or the time is over. Return how many were sent."""
-    job, sent = lease.job, 0
-    if job.state not in (Job.CANARY, Job.RUNNING):
+    job, sent_count = lease.job, 0
+    if job.state not in (JobState.CANARY, JobState.RUNNING):
         return 0
-    route = route_of(job.source)
-    if why := route.refusal or why_sealed(job.source):
-        return stop(lease, why)
-    if why := _held_up(job, route):
-        return keep_waiting(lease, why)
-    resends = guarantees.unknown_policy(route) == "resend"
+    route = load_route(job.source)
+    if reason := route.refusal or find_decryption_problem(job.source):
+        return stop(lease, reason)
+    if reason := _find_wait_reason(job, route):
+        return keep_waiting(lease, reason)
+    resends = guarantees.get_unknown_policy(route) == "resend"
     if not has_work(job, resends=resends):
-        return go_on(lease)
-    lease.share = _share(job, route)
+        return advance_when_idle(lease)
+    lease.share = _compute_share(job, route)
     try:
         with connections.open(job.source.broker, job.source.topic, job.source.topic_kind) as broker:
             while time.monotonic() < until and _wait_for_rate(lease.job, until):
-                if why := too_many_back(lease.job):
-                    return stop(lease, why)
+                if reason := find_stop_reason(lease.job):
+                    return stop(lease, reason)
                 claims = claim(lease, resends=resends)
                 if not claims:
                     break
-                told = _send_all(broker, claims, lease)
-                settle_patiently(told)
-                sent += sum(each.known != Known.NOT_SENT for each in told)
-                if lost := next((each.why for each in told if each.known in (Known.NOT_SENT, Known.UNKNOWN)), ""):
-                    raise BrokerError(lost)
-    except BrokerError as problem:
-        return set_back(lease, str(problem))
-    return sent if sent and has_work(lease.job, resends=resends) else sent + go_on(lease)
+                results = _send_all(broker, claims, lease)
+                settle_with_retries(results)
+                sent_count += sum(send_result.known != AttemptOutcome.NOT_SENT for send_result in results)
+                if failure_reason := next(
+                    (
+                        send_result.why
+                        for send_result in results
+                        if send_result.known in (AttemptOutcome.NOT_SENT, AttemptOutcome.UNKNOWN)
+                    ),
+                    "",
+                ):
+                    raise BrokerError(failure_reason)
+    except BrokerError as error:
+        return postpone(lease, str(error))
+    return sent_count if sent_count and has_work(lease.job, resends=resends) else sent_count + advance_when_idle(lease)
 
 
-def _held_up(job: RedriveJob, route: Route) -> str:
+def _find_wait_reason(job: RedriveJob, route: Route) -> str:
     """Return why nothing can be sent at the moment (an open circuit breaker, or a source that isn't read), or ""."""
-    if breaker := route.open_breaker():
+    if breaker := route.describe_open_breaker():
         return f"Waiting for the circuit breaker. {breaker}"
-    lately = timezone.now() - MAX_UNREAD - grace(job.source)
-    return UNREAD if job.state == Job.RUNNING and not was_read(job, lately) else ""
+    read_cutoff = timezone.now() - MAX_UNREAD - get_grace_period(job.source)
+    return WAITING_FOR_READ if job.state == JobState.RUNNING and not was_read(job, read_cutoff) else ""
 
 
-def _share(job: RedriveJob, route: Route) -> Share | None:
+def _compute_share(job: RedriveJob, route: Route) -> RateShare | None:
     """Return the redrive's share of the rate limit. Computed for each time slice, because overrides and other redrives
     change it.
     """
     if route.limit is None:
         return None
-    source, waiting = job.source, RedriveItem.objects.filter(job=OuterRef("pk"), state=Item.WAITING)
-    there = {"source__integration": source.integration_id, "source__broker__environment": source.broker.environment_id}
-    others = RedriveJob.objects.filter(state__in=(Job.CANARY, Job.RUNNING), source__topic=source.topic, **there)
-    return Share(*route.limit, redrives=1 + others.exclude(pk=job.pk).filter(Exists(waiting)).count())
+    source, waiting = job.source, RedriveItem.objects.filter(job=OuterRef("pk"), state=ItemState.WAITING)
+    same_environment = {
+        "source__integration": source.integration_id,
+        "source__broker__environment": source.broker.environment_id,
+    }
+    others = RedriveJob.objects.filter(
+        state__in=(JobState.CANARY, JobState.RUNNING), source__topic=source.topic, **same_environment
+    )
+    return RateShare(*route.limit, redrives=1 + others.exclude(pk=job.pk).filter(Exists(waiting)).count())
 
 
 def _wait_for_rate(job: RedriveJob, until: float) -> bool:
@@ -161,41 +173,43 @@ def _wait_for_rate(job: RedriveJob, until: float) -> bool:
     return True
 
 
-def _send_all(broker: Broker, claims: Sequence[Claim], lease: Lease) -> list[Told]:
+def _send_all(broker: Broker, claims: Sequence[Claim], lease: Lease) -> list[SendResult]:
     """Send the messages one by one. Stop if the broker doesn't respond, or if the lease is about to end."""
-    told: list[Told] = []
-    stopped = ""
-    for each in claims:
-        if not stopped and not lease.may_send:
-            stopped = "It was too late to send it."
-        if stopped:
-            told.append(Told(each, Known.NOT_SENT, stopped))
+    results: list[SendResult] = []
+    stop_reason = ""
+    for current_claim in claims:
+        if not stop_reason and not lease.may_send:
+            stop_reason = "It was too late to send it."
+        if stop_reason:
+            results.append(SendResult(current_claim, AttemptOutcome.NOT_SENT, stop_reason))
             continue
         try:
-            outcome = broker.send(each.message)
-            told.append(Told(each, _KNOWN[outcome.sent], _clean_answer(outcome.why, each)))
-            stopped = told[-1].why if outcome.sent == Sent.UNKNOWN else ""
-        except BrokerError as problem:
-            stopped = truncate(str(problem), MAX_WHY_LENGTH)
-            told.append(Told(each, Known.NOT_SENT, stopped))
-        except Exception as surprise:
+            outcome = broker.send(current_claim.message)
+            results.append(
+                SendResult(current_claim, _RESULT_BY_STATUS[outcome.sent], _clean_answer(outcome.why, current_claim))
+            )
+            stop_reason = results[-1].why if outcome.sent == SendStatus.UNKNOWN else ""
+        except BrokerError as error:
+            stop_reason = truncate(str(error), MAX_REASON_LENGTH)
+            results.append(SendResult(current_claim, AttemptOutcome.NOT_SENT, stop_reason))
+        except Exception as unexpected_error:
             log.exception("sending failed in a way its client does not speak of")
-            stopped = _clean_answer(f"{type(surprise).__name__}: {surprise}", each)
-            told.append(Told(each, Known.UNKNOWN, stopped))
-    return told
+            stop_reason = _clean_answer(f"{type(unexpected_error).__name__}: {unexpected_error}", current_claim)
+            results.append(SendResult(current_claim, AttemptOutcome.UNKNOWN, stop_reason))
+    return results
 
 
 def _clean_answer(answer: str, claim: Claim) -> str:
     """A broker's answer may quote the message, including masked values and characters that the database refuses."""
     if not answer:
         return ""
-    mask = Mask(claim.attempt.letter.source.masked).bind(Opened(claim.message.body, claim.message.headers))
-    return truncate(mask.redact(answer), MAX_WHY_LENGTH)
+    mask = Mask(claim.attempt.letter.source.masked).bind(PlainPayload(claim.message.body, claim.message.headers))
+    return truncate(mask.redact(answer), MAX_REASON_LENGTH)
 
 
-_KNOWN = {
-    Sent.CONFIRMED: Known.CONFIRMED,
-    Sent.REFUSED: Known.REFUSED,
-    Sent.UNFIT: Known.UNFIT,
-    Sent.UNKNOWN: Known.UNKNOWN,
+_RESULT_BY_STATUS = {
+    SendStatus.CONFIRMED: AttemptOutcome.CONFIRMED,
+    SendStatus.REFUSED: AttemptOutcome.REFUSED,
+    SendStatus.UNFIT: AttemptOutcome.UNFIT,
+    SendStatus.UNKNOWN: AttemptOutcome.UNKNOWN,
 }

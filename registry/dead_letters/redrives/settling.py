@@ -14,15 +14,15 @@ from registry.dead_letters.redrives import returns
 from registry.dead_letters.redrives.claiming import Claim
 from registry.models import DeadLetter, RedriveAttempt, RedriveItem, RedriveJob
 
-PATIENCE_S = 60
+RETRY_WITHIN_S = 60
 """How many seconds a worker with unsaved results waits for an unavailable database."""
-Letter = DeadLetter.State
-Item = RedriveItem.State
-Job = RedriveJob.State
-Tried = RedriveAttempt.State
+LetterState = DeadLetter.State
+ItemState = RedriveItem.State
+JobState = RedriveJob.State
+AttemptState = RedriveAttempt.State
 
 
-class Known(StrEnum):
+class AttemptOutcome(StrEnum):
     """What is known about the result of an attempt."""
 
     CONFIRMED = "confirmed"
@@ -35,108 +35,134 @@ class Known(StrEnum):
 
 
 @dataclass(frozen=True, slots=True)
-class Told:
+class SendResult:
     claim: Claim
-    known: Known
+    known: AttemptOutcome
     why: str = ""
 
 
-def settle_patiently(told: Sequence[Told]) -> None:
+def settle_with_retries(results: Sequence[SendResult]) -> None:
     """Record the results, and retry if the database is briefly unavailable."""
-    write_retries.written(lambda: settle(told), within_s=PATIENCE_S)
+    write_retries.write_with_retries(lambda: settle(results), within_s=RETRY_WITHIN_S)
 
 
 @transaction.atomic
-def settle(told: Sequence[Told]) -> None:
+def settle(results: Sequence[SendResult]) -> None:
     """Record the results of these attempts, including those that were marked as unknown before."""
-    if not told:
+    if not results:
         return
-    job = RedriveJob.objects.select_for_update(no_key=True).get(pk=told[0].claim.attempt.item.job_id)
-    keys = [each.claim.attempt.pk for each in told]
-    held = RedriveAttempt.objects.select_for_update().filter(pk__in=keys).order_by("pk")
-    stand = dict(held.values_list("pk", "state"))
+    job = RedriveJob.objects.select_for_update(no_key=True).get(pk=results[0].claim.attempt.item.job_id)
+    keys = [send_result.claim.attempt.pk for send_result in results]
+    attempts = RedriveAttempt.objects.select_for_update().filter(pk__in=keys).order_by("pk")
+    states = dict(attempts.values_list("pk", "state"))
     now = timezone.now()
-    for known in Known:
+    for outcome in AttemptOutcome:
         for was_uncertain in (False, True):
-            alike = [each for each in told if each.known == known and each.claim.was_uncertain == was_uncertain]
-            ours = [each for each in alike if stand[each.claim.attempt.pk] == Tried.CLAIMED]
-            late = [each for each in alike if stand[each.claim.attempt.pk] == Tried.UNKNOWN]
-            _settle_alike(job, ours, known, was_uncertain, now)
-            _settle_late(job, late, known, was_uncertain, now)
+            group = [
+                send_result
+                for send_result in results
+                if send_result.known == outcome and send_result.claim.was_uncertain == was_uncertain
+            ]
+            on_time = [
+                send_result for send_result in group if states[send_result.claim.attempt.pk] == AttemptState.CLAIMED
+            ]
+            late = [
+                send_result for send_result in group if states[send_result.claim.attempt.pk] == AttemptState.UNKNOWN
+            ]
+            _settle_group(job, on_time, outcome, was_uncertain, now)
+            _settle_late(job, late, outcome, was_uncertain, now)
 
 
-def _settle_alike(job: RedriveJob, told: list[Told], known: Known, was_uncertain: bool, now: datetime) -> None:
-    if not told:
+def _settle_group(
+    job: RedriveJob, results: list[SendResult], outcome: AttemptOutcome, was_uncertain: bool, now: datetime
+) -> None:
+    if not results:
         return
-    state = {Known.CONFIRMED: Tried.CONFIRMED, Known.UNKNOWN: Tried.UNKNOWN}.get(known, Tried.REFUSED)
-    by_why: dict[str, list[Told]] = {}
-    for each in told:
-        by_why.setdefault(each.why, []).append(each)
-    for why, alike in by_why.items():
-        said = f"Not sent: {why}" if known == Known.NOT_SENT else why
-        attempts = RedriveAttempt.objects.filter(pk__in=[each.claim.attempt.pk for each in alike])
-        attempts.update(state=state, settled_at=now, why=said)
-        letters = [each.claim.attempt.letter_id for each in alike]
-        _follow(job, letters, Letter.PUBLISHING, known, was_uncertain, said, now)
+    state = {AttemptOutcome.CONFIRMED: AttemptState.CONFIRMED, AttemptOutcome.UNKNOWN: AttemptState.UNKNOWN}.get(
+        outcome, AttemptState.REFUSED
+    )
+    by_reason: dict[str, list[SendResult]] = {}
+    for send_result in results:
+        by_reason.setdefault(send_result.why, []).append(send_result)
+    for reason, group in by_reason.items():
+        note = f"Not sent: {reason}" if outcome == AttemptOutcome.NOT_SENT else reason
+        attempts = RedriveAttempt.objects.filter(pk__in=[send_result.claim.attempt.pk for send_result in group])
+        attempts.update(state=state, settled_at=now, why=note)
+        letters = [send_result.claim.attempt.letter_id for send_result in group]
+        _update_letters(job, letters, LetterState.PUBLISHING, outcome, was_uncertain, note, now)
 
 
-def _settle_late(job: RedriveJob, told: list[Told], known: Known, was_uncertain: bool, now: datetime) -> None:
+def _settle_late(
+    job: RedriveJob, results: list[SendResult], outcome: AttemptOutcome, was_uncertain: bool, now: datetime
+) -> None:
     """Record results after the lease has ended. A confirmation is valid however late it comes."""
-    if known == Known.UNKNOWN:
+    if outcome == AttemptOutcome.UNKNOWN:
         return
-    for each in told:
-        attempt = each.claim.attempt
-        said = f"Recorded late. {each.why}".strip()[:500]
-        state = Tried.CONFIRMED if known == Known.CONFIRMED else Tried.REFUSED
-        RedriveAttempt.objects.filter(pk=attempt.pk, state=Tried.UNKNOWN).update(state=state, settled_at=now, why=said)
-        if known == Known.CONFIRMED:
-            returns.take_back([attempt], now)
+    for send_result in results:
+        attempt = send_result.claim.attempt
+        note = f"Recorded late. {send_result.why}".strip()[:500]
+        state = AttemptState.CONFIRMED if outcome == AttemptOutcome.CONFIRMED else AttemptState.REFUSED
+        RedriveAttempt.objects.filter(pk=attempt.pk, state=AttemptState.UNKNOWN).update(
+            state=state, settled_at=now, why=note
+        )
+        if outcome == AttemptOutcome.CONFIRMED:
+            returns.correct_delivered([attempt], now)
         newer = RedriveAttempt.objects.filter(letter=attempt.letter_id, number__gt=attempt.number)
         # A refusal says nothing about later attempts, but a confirmation proves that the message arrived.
-        if known == Known.CONFIRMED or not newer.exists():
-            _follow(job, [attempt.letter_id], Letter.UNCERTAIN, known, was_uncertain, said, now)
+        if outcome == AttemptOutcome.CONFIRMED or not newer.exists():
+            _update_letters(job, [attempt.letter_id], LetterState.UNCERTAIN, outcome, was_uncertain, note, now)
 
 
-def _follow(
-    job: RedriveJob, letters: list[int], was: str, known: Known, was_uncertain: bool, why: str, now: datetime
+def _update_letters(
+    job: RedriveJob,
+    letters: list[int],
+    from_state: str,
+    outcome: AttemptOutcome,
+    was_uncertain: bool,
+    reason: str,
+    now: datetime,
 ) -> None:
     """Update messages and redrive items after their attempts. Messages whose state has changed since are skipped."""
-    keys = list(DeadLetter.objects.filter(pk__in=letters, state=was).order_by("pk").values_list("pk", flat=True))
-    if known not in (Known.CONFIRMED, Known.UNKNOWN) and was_uncertain:
-        arrived = _confirmed(keys)
-        _arrive(job, arrived, was, "An earlier attempt was confirmed.", now)
-        _doubt(job, [each for each in keys if each not in arrived], was, why, now)
-    elif known == Known.CONFIRMED:
-        _arrive(job, keys, was, "", now)
-    elif known == Known.UNKNOWN:
-        _doubt(job, keys, was, why, now)
-    elif known in (Known.REFUSED, Known.UNFIT) or job.state == Job.CANCELLED:
-        ledger.move_all(keys, was, Letter.OPEN, why=why, at=now)
-        state = Item.CANCELLED if known == Known.NOT_SENT else Item.REFUSED
-        _items(job, keys).update(state=state, is_unfit=known == Known.UNFIT, note=why, settled_at=now)
+    keys = list(DeadLetter.objects.filter(pk__in=letters, state=from_state).order_by("pk").values_list("pk", flat=True))
+    if outcome not in (AttemptOutcome.CONFIRMED, AttemptOutcome.UNKNOWN) and was_uncertain:
+        confirmed_ids = _find_confirmed(keys)
+        _mark_sent(job, confirmed_ids, from_state, "An earlier attempt was confirmed.", now)
+        _mark_uncertain(job, [key for key in keys if key not in confirmed_ids], from_state, reason, now)
+    elif outcome == AttemptOutcome.CONFIRMED:
+        _mark_sent(job, keys, from_state, "", now)
+    elif outcome == AttemptOutcome.UNKNOWN:
+        _mark_uncertain(job, keys, from_state, reason, now)
+    elif outcome in (AttemptOutcome.REFUSED, AttemptOutcome.UNFIT) or job.state == JobState.CANCELLED:
+        ledger.move_all(keys, from_state, LetterState.OPEN, reason=reason, at=now)
+        state = ItemState.CANCELLED if outcome == AttemptOutcome.NOT_SENT else ItemState.REFUSED
+        _select_unsettled_items(job, keys).update(
+            state=state, is_unfit=outcome == AttemptOutcome.UNFIT, note=reason, settled_at=now
+        )
     else:
-        ledger.move_all(keys, was, Letter.OPEN, why=why, at=now)
-        ledger.move_all(keys, Letter.OPEN, Letter.QUEUED, why=f"Redrive {job.pk}", at=now)
-        _items(job, keys).update(state=Item.WAITING, note=why)
+        ledger.move_all(keys, from_state, LetterState.OPEN, reason=reason, at=now)
+        ledger.move_all(keys, LetterState.OPEN, LetterState.QUEUED, reason=f"Redrive {job.pk}", at=now)
+        _select_unsettled_items(job, keys).update(state=ItemState.WAITING, note=reason)
 
 
-def _arrive(job: RedriveJob, keys: Iterable[int], was: str, why: str, now: datetime) -> None:
-    ledger.move_all(keys, was, Letter.PUBLISHED, why=why, at=now)
-    _items(job, keys).update(state=Item.SENT, note=why, settled_at=now)
+def _mark_sent(job: RedriveJob, keys: Iterable[int], from_state: str, reason: str, now: datetime) -> None:
+    ledger.move_all(keys, from_state, LetterState.PUBLISHED, reason=reason, at=now)
+    _select_unsettled_items(job, keys).update(state=ItemState.SENT, note=reason, settled_at=now)
 
 
-def _doubt(job: RedriveJob, keys: Iterable[int], was: str, why: str, now: datetime) -> None:
-    if was != Letter.UNCERTAIN:
-        ledger.move_all(keys, was, Letter.UNCERTAIN, why=why, at=now)
-    _items(job, keys).update(state=Item.UNCERTAIN, note=why)
+def _mark_uncertain(job: RedriveJob, keys: Iterable[int], from_state: str, reason: str, now: datetime) -> None:
+    if from_state != LetterState.UNCERTAIN:
+        ledger.move_all(keys, from_state, LetterState.UNCERTAIN, reason=reason, at=now)
+    _select_unsettled_items(job, keys).update(state=ItemState.UNCERTAIN, note=reason)
 
 
-def _items(job: RedriveJob, letters: Iterable[int]) -> QuerySet[RedriveItem]:
-    return RedriveItem.objects.filter(job=job, letter__in=list(letters), state__in=(Item.SENDING, Item.UNCERTAIN))
-
-
-def _confirmed(letters: Iterable[int]) -> set[int]:
-    found = RedriveAttempt.objects.filter(
-        letter__in=list(letters), state=Tried.CONFIRMED, item__state__in=(Item.SENDING, Item.UNCERTAIN)
+def _select_unsettled_items(job: RedriveJob, letters: Iterable[int]) -> QuerySet[RedriveItem]:
+    return RedriveItem.objects.filter(
+        job=job, letter__in=list(letters), state__in=(ItemState.SENDING, ItemState.UNCERTAIN)
     )
-    return set(found.values_list("letter_id", flat=True))
+
+
+def _find_confirmed(letters: Iterable[int]) -> set[int]:
+    attempts = RedriveAttempt.objects.filter(
+        letter__in=list(letters), state=AttemptState.CONFIRMED, item__state__in=(ItemState.SENDING, ItemState.UNCERTAIN)
+    )
+    return set(attempts.values_list("letter_id", flat=True))

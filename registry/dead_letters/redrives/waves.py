@@ -7,8 +7,8 @@ from django.db.models import Count, Max, Q, QuerySet
 from django.utils import timezone
 
 from registry.dead_letters.redrives import jobs
-from registry.dead_letters.redrives.leases import Lease, hold
-from registry.dead_letters.redrives.plan import grace
+from registry.dead_letters.redrives.leases import Lease, renew
+from registry.dead_letters.redrives.plan import get_grace_period
 from registry.models import DeadLetter, DeadLetterSource, RedriveItem, RedriveJob
 from registry.quantities.plurals import format_count
 from registry.services.text import truncate
@@ -17,116 +17,125 @@ BATCH = 50
 WAVES = (1, 11)
 MAX_RESENDS = 5
 MAX_BACKOFF = timedelta(minutes=1)
-UNREAD = "Waiting until the source's dead letters are read."
-Letter = DeadLetter.State
-Item = RedriveItem.State
-Job = RedriveJob.State
+WAITING_FOR_READ = "Waiting until the source's dead letters are read."
+LetterState = DeadLetter.State
+ItemState = RedriveItem.State
+JobState = RedriveJob.State
 
 
-def waiting_items(job: RedriveJob) -> QuerySet[RedriveItem]:
-    return RedriveItem.objects.filter(job=job, state=Item.WAITING, letter__state=Letter.QUEUED)
+def select_waiting_items(job: RedriveJob) -> QuerySet[RedriveItem]:
+    return RedriveItem.objects.filter(job=job, state=ItemState.WAITING, letter__state=LetterState.QUEUED)
 
 
-def uncertain_items(job: RedriveJob) -> QuerySet[RedriveItem]:
+def select_uncertain_items(job: RedriveJob) -> QuerySet[RedriveItem]:
     """Select the uncertain items that may be sent again automatically, up to MAX_RESENDS times."""
-    found = RedriveItem.objects.filter(job=job, state=Item.UNCERTAIN, letter__state=Letter.UNCERTAIN)
-    return found.alias(sendings=Count("attempts")).filter(sendings__lt=MAX_RESENDS)
+    items = RedriveItem.objects.filter(job=job, state=ItemState.UNCERTAIN, letter__state=LetterState.UNCERTAIN)
+    return items.alias(sendings=Count("attempts")).filter(sendings__lt=MAX_RESENDS)
 
 
-def left_of_wave(job: RedriveJob) -> int:
+def count_left_in_wave(job: RedriveJob) -> int:
     if job.wave >= len(WAVES):
         return BATCH
-    begun = RedriveItem.objects.filter(job=job, is_unfit=False).exclude(
-        state__in=(Item.WAITING, Item.SKIPPED, Item.CANCELLED)
+    started_items = RedriveItem.objects.filter(job=job, is_unfit=False).exclude(
+        state__in=(ItemState.WAITING, ItemState.SKIPPED, ItemState.CANCELLED)
     )
-    return max(0, WAVES[job.wave] - begun.count())
+    return max(0, WAVES[job.wave] - started_items.count())
 
 
 def has_work(job: RedriveJob, *, resends: bool) -> bool:
     """Whether a message is waiting in the current wave, or may be sent again."""
-    return (left_of_wave(job) > 0 and waiting_items(job).exists()) or (resends and uncertain_items(job).exists())
+    return (count_left_in_wave(job) > 0 and select_waiting_items(job).exists()) or (
+        resends and select_uncertain_items(job).exists()
+    )
 
 
-def too_many_back(job: RedriveJob) -> str:
+def find_stop_reason(job: RedriveJob) -> str:
     """Return why the redrive must stop because of failures, or "".
 
     Messages fail again some time after they were sent, so the rate is computed for the window that ends with the last
     known failure.
     """
-    settled = RedriveItem.objects.filter(job=job, state__in=(Item.SENT, Item.REFUSED), is_unfit=False)
+    settled_items = RedriveItem.objects.filter(job=job, state__in=(ItemState.SENT, ItemState.REFUSED), is_unfit=False)
     if job.resumed_at:
-        settled = settled.filter(settled_at__gt=job.resumed_at)
-    failed = Q(came_back=True) | Q(state=Item.REFUSED)
-    last = settled.filter(failed).order_by("-settled_at").values_list("settled_at", flat=True).first()
+        settled_items = settled_items.filter(settled_at__gt=job.resumed_at)
+    has_failed = Q(came_back=True) | Q(state=ItemState.REFUSED)
+    last = settled_items.filter(has_failed).order_by("-settled_at").values_list("settled_at", flat=True).first()
     if last is None:
         return ""
     window = list(
-        settled.filter(settled_at__lte=last)
+        settled_items.filter(settled_at__lte=last)
         .order_by("-settled_at", "-pk")
         .values_list("came_back", "state")[: job.stop_window]
     )
-    back, refused = sum(each for each, _ in window), sum(state == Item.REFUSED for _, state in window)
-    if job.wave < len(WAVES) or (back + refused) * 100 > job.stop_percent * len(window):
-        return stopped_by(len(window), back=back, refused=refused)
+    returned_count, refused_count = (
+        sum(came_back for came_back, _ in window),
+        sum(state == ItemState.REFUSED for _, state in window),
+    )
+    if job.wave < len(WAVES) or (returned_count + refused_count) * 100 > job.stop_percent * len(window):
+        return describe_failures(len(window), returned_count=returned_count, refused_count=refused_count)
     return ""
 
 
-def stopped_by(count: int, *, back: int, refused: int) -> str:
+def describe_failures(count: int, *, returned_count: int, refused_count: int) -> str:
     """Describe the failures among the last messages."""
     if count == 1:
-        return f"The last message {'failed again' if back else 'was refused'}."
-    said = [f"{back} failed again"] if back else []
-    said += [f"{refused} {'was' if refused == 1 else 'were'} refused"] if refused else []
-    return f"Of the last {count} messages {' and '.join(said)}."
+        return f"The last message {'failed again' if returned_count else 'was refused'}."
+    parts = [f"{returned_count} failed again"] if returned_count else []
+    parts += [f"{refused_count} {'was' if refused_count == 1 else 'were'} refused"] if refused_count else []
+    return f"Of the last {count} messages {' and '.join(parts)}."
 
 
 @transaction.atomic
-def go_on(lease: Lease) -> int:
+def advance_when_idle(lease: Lease) -> int:
     """Finish the redrive, start its next wave, or record what it is waiting for. Called when nothing can be sent."""
-    job = hold(lease, Job.CANARY, Job.RUNNING)
-    if why := too_many_back(job):
-        jobs.halt(job, why, by=None)
+    job = renew(lease, JobState.CANARY, JobState.RUNNING)
+    if reason := find_stop_reason(job):
+        jobs.halt(job, reason, by=None)
         return 0
-    counts = _counts(job)
+    counts = _count_by_state(job)
     if _is_over(counts):
         _finish(job, counts)
-    elif job.wave < len(WAVES) and not (left_of_wave(job) or counts.get(Item.SENDING) or counts.get(Item.UNCERTAIN)):
+    elif job.wave < len(WAVES) and not (
+        count_left_in_wave(job) or counts.get(ItemState.SENDING) or counts.get(ItemState.UNCERTAIN)
+    ):
         _begin_wave(job)
-    elif counts.get(Item.UNCERTAIN):
-        uncertain = format_count(counts[Item.UNCERTAIN], "message was", "messages were")
-        _note(job, f"Needs a decision: it is unknown whether {uncertain} delivered.")
-    elif counts.get(Item.WAITING):
-        _note(job, "Waiting for older messages with the same keys.")
+    elif counts.get(ItemState.UNCERTAIN):
+        uncertain = format_count(counts[ItemState.UNCERTAIN], "message was", "messages were")
+        _set_trouble(job, f"Needs a decision: it is unknown whether {uncertain} delivered.")
+    elif counts.get(ItemState.WAITING):
+        _set_trouble(job, "Waiting for older messages with the same keys.")
     return 0
 
 
 def finish_if_over(job: RedriveJob) -> None:
     """Finish a redrive if it has nothing left to send. Its row must be locked."""
-    counts = _counts(job)
+    counts = _count_by_state(job)
     if _is_over(counts):
         _finish(job, counts)
 
 
-def _counts(job: RedriveJob) -> dict[str, int]:
+def _count_by_state(job: RedriveJob) -> dict[str, int]:
     return dict(RedriveItem.objects.filter(job=job).order_by().values_list("state").annotate(Count("pk")))
 
 
 def _is_over(counts: dict[str, int]) -> bool:
-    return not any(counts.get(each) for each in (Item.WAITING, Item.SENDING, Item.UNCERTAIN))
+    return not any(counts.get(state) for state in (ItemState.WAITING, ItemState.SENDING, ItemState.UNCERTAIN))
 
 
 def _begin_wave(job: RedriveJob) -> None:
     """Start the next wave, once the messages sent have had time to fail again and the source was read since."""
-    last = RedriveItem.objects.filter(job=job, state=Item.SENT).aggregate(at=Max("settled_at"))["at"]
-    pending = RedriveItem.objects.filter(job=job, state=Item.SENT, letter__state=Letter.PUBLISHED)
-    over = (last or timezone.now()) + grace(job.source)
+    last = RedriveItem.objects.filter(job=job, state=ItemState.SENT).aggregate(at=Max("settled_at"))["at"]
+    pending = RedriveItem.objects.filter(job=job, state=ItemState.SENT, letter__state=LetterState.PUBLISHED)
+    grace_ends_at = (last or timezone.now()) + get_grace_period(job.source)
     if last and pending.exists():
-        if over > timezone.now():
-            return _note(job, f"Waits until {over:%H:%M:%S} UTC to see whether the first messages fail again.")
-        if not was_read(job, over):
-            return _note(job, UNREAD)
+        if grace_ends_at > timezone.now():
+            return _set_trouble(
+                job, f"Waits until {grace_ends_at:%H:%M:%S} UTC to see whether the first messages fail again."
+            )
+        if not was_read(job, grace_ends_at):
+            return _set_trouble(job, WAITING_FOR_READ)
     job.wave += 1
-    job.state = Job.RUNNING if job.wave == len(WAVES) else Job.CANARY
+    job.state = JobState.RUNNING if job.wave == len(WAVES) else JobState.CANARY
     job.trouble = ""
     job.save(update_fields=("wave", "state", "trouble"))
     return None
@@ -138,37 +147,37 @@ def was_read(job: RedriveJob, at: datetime) -> bool:
 
 
 def _finish(job: RedriveJob, counts: dict[str, int]) -> None:
-    job.state, job.ended_at, job.trouble, job.version = Job.FINISHED, timezone.now(), "", job.version + 1
+    job.state, job.ended_at, job.trouble, job.version = JobState.FINISHED, timezone.now(), "", job.version + 1
     job.save(update_fields=("state", "ended_at", "trouble", "version"))
-    jobs.tell("redrive.finished", job, by=None, counts=counts)
+    jobs.record_event("redrive.finished", job, by=None, counts=counts)
 
 
-def _note(job: RedriveJob, trouble: str) -> None:
+def _set_trouble(job: RedriveJob, trouble: str) -> None:
     job.trouble = trouble[:500]
     job.save(update_fields=("trouble",))
 
 
 @transaction.atomic
-def stop(lease: Lease, why: str) -> int:
-    jobs.halt(hold(lease, Job.SELECTING, Job.CANARY, Job.RUNNING), why, by=None)
+def stop(lease: Lease, reason: str) -> int:
+    jobs.halt(renew(lease, JobState.SELECTING, JobState.CANARY, JobState.RUNNING), reason, by=None)
     return 0
 
 
 @transaction.atomic
 def keep_waiting(lease: Lease, trouble: str) -> int:
-    _note(hold(lease, Job.CANARY, Job.RUNNING), trouble)
+    _set_trouble(renew(lease, JobState.CANARY, JobState.RUNNING), trouble)
     return 0
 
 
 @transaction.atomic
-def set_back(lease: Lease, problem: str) -> int:
+def postpone(lease: Lease, problem: str) -> int:
     """Retry later because the broker isn't available, with a growing delay."""
-    _back_off(hold(lease, Job.CANARY, Job.RUNNING), problem)
+    _back_off(renew(lease, JobState.CANARY, JobState.RUNNING), problem)
     return 0
 
 
 @transaction.atomic
-def put_off(job_pk: int, problem: str) -> None:
+def postpone_without_lease(job_pk: int, problem: str) -> None:
     """Do the same for a redrive whose lease has ended."""
     for job in RedriveJob.objects.needing_worker().filter(pk=job_pk).select_for_update(no_key=True):
         _back_off(job, problem)

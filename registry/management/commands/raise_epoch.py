@@ -28,7 +28,7 @@ class Command(BaseCommand):
         try:
             with transaction.atomic():
                 made = releases.raise_epoch(by=by, at=timezone.now())
-                letters, redrives = recovery.restored(by=by)
+                letters, redrives = recovery.recover_after_restore(by=by)
         except DomainError as refused:
             raise CommandError(str(refused)) from None
         self.stdout.write(

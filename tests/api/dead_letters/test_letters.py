@@ -264,8 +264,8 @@ def test_a_consumer_reports_what_it_has_done(source: DeadLetterSource, token: st
     assert post(client, f"{SOURCES}/resolved", **asked).json() == {"resolved": 0}
     states = {each.pk: each.state for each in DeadLetter.objects.all()}
     assert states == {attempt.letter_id: "resolved", other.letter_id: "published"}
-    recovery.presume(at=timezone.now() + timedelta(days=1))
-    told = [jobs.progress(each.item.job) for each in (attempt, other)]
+    recovery.presume_resolved(at=timezone.now() + timedelta(days=1))
+    told = [jobs.get_progress(each.item.job) for each in (attempt, other)]
     assert [(each.resolved, each.presumed_resolved) for each in told] == [(1, 0), (0, 1)]
 
 

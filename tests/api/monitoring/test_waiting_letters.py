@@ -38,7 +38,7 @@ def test_collected_messages_wait_until_they_are_decided(
     first, second = letters.letter(source), letters.letter(source)
     assert count_waiting(client) == 2
     letters.sent_again(first, by=ops)
-    assert ledger.move(second, DeadLetter.State.PARKED, by=ops, why="For the next release")
+    assert ledger.move(second, DeadLetter.State.PARKED, by=ops, reason="For the next release")
     assert count_waiting(client) == 0
 
 

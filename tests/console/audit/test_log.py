@@ -16,7 +16,7 @@ from tests.console.browsing import browse, text
 def test_an_act_is_said_in_words_beside_its_kind(approved: Integration, ops: Person, oncall: Person) -> None:
     at = letters.broker(Environment.objects.get(slug="production"))
     source = letters.source(approved, at, by=ops)
-    decided.park(source, [letters.letter(source).pk], why="Until Monday", by=oncall)
+    decided.park(source, [letters.letter(source).pk], reason="Until Monday", by=oncall)
     page = browse(ops).get(reverse("audit-log"), {"kind": "letter."})
     assert "Dead letters parked letter.parked" in text(page)
     assert '<option value="letter.parked">Dead letters parked</option>' in page.content.decode()

@@ -68,7 +68,7 @@ def test_where_more_fit_than_are_done_at_once_one_is_asked_again(
 def test_discarding_many_says_that_it_takes_two_and_how(
     source: DeadLetterSource, client: Client, cora: Person, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(acts, "MANY", 1)
+    monkeypatch.setattr(acts, "SECOND_PERSON_THRESHOLD", 1)
     for _ in range(2):
         letters.letter(source)
     page = client.get(address(source, act="discard"))

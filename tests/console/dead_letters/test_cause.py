@@ -33,7 +33,7 @@ DONE, WRONG, AGAIN = (Clause("api", "409", "", action) for action in ("skip_as_d
 def test_one_action_is_recommended(
     opened: int, trend: Trend, clause: Clause | None, fails_schema: bool, action: str
 ) -> None:
-    assert advise(opened=opened, trend=trend, clause=clause, fails_schema=fails_schema).action == action
+    assert advise(open_count=opened, trend=trend, clause=clause, fails_schema=fails_schema).action == action
 
 
 def test_a_cause_shows_what_broke_what_changed_before_and_what_to_do(

@@ -12,7 +12,7 @@ from django.urls import reverse
 from django.utils import timezone
 
 from registry.dead_letters import ledger, payloads, sources
-from registry.dead_letters.brokers import Found
+from registry.dead_letters.brokers import BrokerMessage
 from registry.dead_letters.masking import HIDDEN
 from registry.models import (
     DeadLetter,
@@ -46,10 +46,10 @@ def design_document() -> dict[str, Any]:
     return redriving.document("orders.events")
 
 
-def found(position: int, *, key: str = KEY, said: str = SAID) -> Found:
+def found(position: int, *, key: str = KEY, said: str = SAID) -> BrokerMessage:
     headers = (("dead-letter-exception-class-name", "CardError"), ("dead-letter-reason", said))
     placed = timezone.now() - timedelta(hours=3 - position)
-    return Found(f"{position}-1", json.dumps({"orderId": key}).encode(), headers, placed_at=placed)
+    return BrokerMessage(f"{position}-1", json.dumps({"orderId": key}).encode(), headers, placed_at=placed)
 
 
 def hide(source: DeadLetterSource, masked: list[str], *, by: Person) -> None:
@@ -136,7 +136,7 @@ def test_letters_of_a_hidden_key_are_still_known_as_such(job: RedriveJob) -> Non
     keys = list(DeadLetter.objects.order_by("pk").values_list("ordering_key", flat=True))
     assert (len(set(keys[:3])), keys[3] == keys[0]) == (1, False)
     assert all(each.startswith(HIDDEN) and len(each) == len(HIDDEN) + 16 for each in keys)
-    assert payloads.opened(more).body == b'{"orderId": "order-of-cora"}'
+    assert payloads.decrypt(more).body == b'{"orderId": "order-of-cora"}'
     assert other.group_id == more.group_id
 
 
@@ -161,10 +161,10 @@ def test_another_sources_letters_and_another_column_stay_in_clear(
 
 def test_what_a_nested_header_says_is_hidden_with_it(source: DeadLetterSource, paul: Person) -> None:
     table: Any = [{"reason": "rejected by cora", "queue": "orders", "count": 1}]
-    message = Found("1-1", b"{}", (("x-death", table), ("ce_type", "cora.signed")))
+    message = BrokerMessage("1-1", b"{}", (("x-death", table), ("ce_type", "cora.signed")))
     [before] = taken(source, message)
     hide(source, ["reason", "ce_type"], by=paul)
-    [after] = taken(source, Found("2-1", message.body, message.headers))
+    [after] = taken(source, BrokerMessage("2-1", message.body, message.headers))
     before.refresh_from_db()
     for each in (before, after):
         assert (each.reason, each.origin, each.event_type) == (HIDDEN, "orders", HIDDEN)

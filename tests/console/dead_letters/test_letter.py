@@ -115,7 +115,7 @@ def test_an_untouched_form_changes_nothing(source: DeadLetterSource, oncall: Per
         client.post(address, sent(client.get(address), reason="Only a header", name=["tenant"], value=["x"]))
         made = letter.edits.get()
         made.letter.source.refresh_from_db()
-        assert payloads.opened_edit(made).body == body
+        assert payloads.decrypt_edit(made).body == body
 
 
 def test_a_second_edit_starts_from_what_would_be_sent(letter: DeadLetter, oncall: Person) -> None:
@@ -127,7 +127,7 @@ def test_a_second_edit_starts_from_what_would_be_sent(letter: DeadLetter, oncall
     assert [each.name for each in page.context["headers"] if not each.is_new] == ["tenant", "email"]
     answer = client.post(address, sent(page, body=page.context["body"].replace("8396", "8397")))
     assert answer.status_code == 302
-    second = payloads.opened_edit(letter.edits.latest("pk"))
+    second = payloads.decrypt_edit(letter.edits.latest("pk"))
     assert json.loads(second.body) == {"email": SECRET, "total": 8397, "note": "\u202egnp"}
     assert dict(second.headers) == {"tenant": "green", "email": "other@example.com"}
     event = Event.objects.filter(kind="letter.edited").latest("pk")
@@ -141,7 +141,7 @@ def test_one_may_start_again_from_the_letter_as_it_came(letter: DeadLetter, onca
     assert "This form starts from the original message." in text(page)
     assert '"total": "83,96"' in page.context["body"]
     assert client.post(address, sent(page)).status_code == 302
-    assert payloads.opened_edit(letter.edits.latest("pk")) == payloads.opened(letter)
+    assert payloads.decrypt_edit(letter.edits.latest("pk")) == payloads.decrypt(letter)
     assert "No changes to the original message." in text(client.get(reverse("letter", args=[letter.pk])))
 
 
@@ -162,8 +162,8 @@ def test_what_two_typed_at_once_is_shown_to_the_later_and_neither_is_lost(
     assert SECRET not in clash.content.decode()
     assert letter.edits.count() == 1
     assert client.post(address, sent(clash, name=mine["name"], value=mine["value"])).status_code == 302
-    assert dict(payloads.opened_edit(letter.edits.latest("pk")).headers)["tenant"] == "red"
-    assert json.loads(payloads.opened_edit(letter.edits.latest("pk")).body)["email"] == SECRET
+    assert dict(payloads.decrypt_edit(letter.edits.latest("pk")).headers)["tenant"] == "red"
+    assert json.loads(payloads.decrypt_edit(letter.edits.latest("pk")).body)["email"] == SECRET
 
 
 def test_an_edit_that_begins_with_nothing_there_is_refused(letter: DeadLetter, oncall: Person) -> None:
@@ -182,7 +182,7 @@ def test_headers_are_added_and_left_out(letter: DeadLetter, oncall: Person) -> N
     assert refused.status_code == 400
     assert [each.is_left_out for each in refused.context["headers"]] == [False, True, False, False, False]
     assert client.post(address, sent(page, **more)).status_code == 302
-    made = payloads.opened_edit(letter.edits.get())
+    made = payloads.decrypt_edit(letter.edits.get())
     assert made.headers == (("tenant", "blue"), ("email", SECRET), ("shop", "nl"))
 
 
@@ -210,7 +210,7 @@ def test_what_is_not_text_is_shown_and_its_headers_may_be_changed(
     told = sent(page, value=["be", "", ""])
     del told["body"]
     assert client.post(address, told).status_code == 302
-    assert payloads.opened_edit(letter.edits.get()).body == body
+    assert payloads.decrypt_edit(letter.edits.get()).body == body
 
 
 def test_half_characters_are_no_error(source: DeadLetterSource, oncall: Person) -> None:
@@ -231,14 +231,14 @@ def test_the_bytes_are_downloaded_with_a_reason_that_is_written_down_first(lette
     assert (refused.status_code, SECRET in refused.content.decode()) == (400, False)
     assert not Event.objects.filter(kind="letter.downloaded").exists()
     answer = client.post(address, {"act": "download", "why": "For the provider"})
-    body = payloads.opened(letter).body
+    body = payloads.decrypt(letter).body
     assert (answer.status_code, answer.content) == (200, body)
     assert answer["Content-Type"] == "application/octet-stream"
     assert answer["Content-Disposition"] == f'attachment; filename="letter-{letter.pk}.bin"'
     assert answer["X-Content-Type-Options"] == "nosniff"
     assert "no-store" in answer["Cache-Control"]
     event = Event.objects.get(kind="letter.downloaded")
-    told = {"letter": letter.pk, "reason": "For the provider", "sha256": payloads.sha256(body), "size": len(body)}
+    told = {"letter": letter.pk, "reason": "For the provider", "sha256": payloads.hash_body(body), "size": len(body)}
     assert (event.actor, event.details) == (oncall, told)
     assert SECRET not in event.data
 
@@ -318,8 +318,8 @@ def test_of_very_many_hidden_values_some_can_be_chosen(source: DeadLetterSource,
 
 def test_what_became_of_it_is_told_in_words(source: DeadLetterSource, oncall: Person) -> None:
     letter = letters.letter(source)
-    ledger.move(letter, DeadLetter.State.PARKED, by=oncall, why="Wait for the fix")
-    ledger.move(letter, DeadLetter.State.OPEN, by=oncall, why="Fixed")
+    ledger.move(letter, DeadLetter.State.PARKED, by=oncall, reason="Wait for the fix")
+    ledger.move(letter, DeadLetter.State.OPEN, by=oncall, reason="Fixed")
     for state in ("queued", "publishing", "uncertain"):
         ledger.move(letter, state)
     said = text(page(letter, oncall))

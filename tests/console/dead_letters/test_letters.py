@@ -231,7 +231,7 @@ def test_letters_are_parked_opened_archived_and_discarded(source: DeadLetterSour
     assert [each.state for each in source.letters.order_by("pk")] == ["discarded", "discarded", "open"]
     act(client, source, "take", made[2])
     assert source.letters.get(pk=made[2].pk).assignee == oncall
-    assert ledger.imbalance() == 0
+    assert ledger.count_imbalance() == 0
 
 
 def test_what_is_refused_is_said_and_nothing_is_done(source: DeadLetterSource, oncall: Person) -> None:

@@ -9,9 +9,9 @@ from django.test import Client
 from django.urls import reverse
 
 from registry.dead_letters import actions, edits, masking, payloads, refreshing, sources
-from registry.dead_letters.brokers import Found
+from registry.dead_letters.brokers import BrokerMessage
 from registry.dead_letters.masking import HIDDEN
-from registry.dead_letters.payloads import Opened
+from registry.dead_letters.payloads import PlainPayload
 from registry.models import DeadLetter, DeadLetterGroup, DeadLetterSource, Integration, LetterWords, Person
 from registry.services.accounts import tokens
 from tests import letters
@@ -28,7 +28,7 @@ FEIGN = "[503 Service Unavailable] during [POST] to [http://tax/quote]"
 ERROR = "dead-letter-reason"
 
 
-def build_message(number: int, name: str = "Pat Example", error: str = "Not a customer: {}") -> Found:
+def build_message(number: int, name: str = "Pat Example", error: str = "Not a customer: {}") -> BrokerMessage:
     email = f"{name.split()[0].lower()}@example.org"
     body = {"name": name, "customer": {"email": email}, "greeting": f"Dear {name}", "status": "NEW"}
     headers = (
@@ -37,7 +37,7 @@ def build_message(number: int, name: str = "Pat Example", error: str = "Not a cu
         ("kafka_dlt-exception-stacktrace", f"Key (email)=({email}) already exists.\n\tat Shop.save".encode()),
         ("reply-to", email),
     )
-    return Found(f"{number}-0", json.dumps(body).encode(), headers, email.encode(), f"signup-{email}")
+    return BrokerMessage(f"{number}-0", json.dumps(body).encode(), headers, email.encode(), f"signup-{email}")
 
 
 def set_masks(source: DeadLetterSource, masked: list[str], *, by: Person) -> None:
@@ -72,7 +72,7 @@ def letter(request: pytest.FixtureRequest, source: DeadLetterSource, paul: Perso
 
 def test_no_page_export_or_endpoint_shows_the_value(letter: DeadLetter, oncall: Person, mallory: Person) -> None:
     source = [letter.source_id]
-    actions.note(letter, text="I called Pat Example.", by=oncall)
+    actions.add_note(letter, text="I called Pat Example.", by=oncall)
     _, token = tokens.issue_personal(name="laptop", person=oncall, by=oncall)
     api, client = Client(headers={"authorization": f"Bearer {token}"}), browse(oncall)
     responses = [
@@ -105,7 +105,7 @@ def test_an_edit_restores_copies_and_does_not_reveal_the_old_value(letter: DeadL
     body = start.shown.body.replace(f'"name": "{HIDDEN}"', '"name": "Sam Other"')
     headers = [(header.name, header.value) for header in start.headers]
     edit = edits.edit(letter, body=body, headers=headers, reason="Wrong name", by=oncall)
-    original, edited = build_message(1), payloads.opened_edit(edit)
+    original, edited = build_message(1), payloads.decrypt_edit(edit)
     assert edited.body == original.body.replace(b"Pat Example", b"Sam Other", 1)
     assert (edited.headers, edit.wire_id) == (original.headers, original.message_id)
     for page in ("letter", "letter-edit"):
@@ -127,7 +127,7 @@ def test_errors_stay_hidden_until_a_worker_has_searched_them(
 ) -> None:
     monkeypatch.setattr(refreshing, "BATCH", 1)
     deleted, *_ = letters.taken(source, build_message(1, error="Who is {}"), build_message(2), build_message(3))
-    payloads.forget([deleted.pk])
+    payloads.delete([deleted.pk])
     set_masks(source, MASKED, by=paul)
     errors = source.letters.order_by("pk").values_list("message", flat=True)
     assert list(errors) == [HIDDEN, HIDDEN, f"Not a customer: {HIDDEN}"]
@@ -141,7 +141,7 @@ def test_a_mask_can_be_added_after_an_edit_failed_its_schema(
 ) -> None:
     [letter] = letters.taken(source, build_message(1))
     edit = {"reason": "Tried", "wire_id": letter.wire_id, "schema_problem": "'Pat Example' is not a number"}
-    letter.edits.create(by=oncall, at=letter.died_at, **edit, **payloads.closed(letter, b"{}", ()))
+    letter.edits.create(by=oncall, at=letter.died_at, **edit, **payloads.encrypt_edit(letter, b"{}", ()))
     set_masks(source, MASKED, by=paul)
     assert f"'{HIDDEN}' is not a number" in text(browse(oncall).get(reverse("letter", args=[letter.pk])))
 
@@ -170,13 +170,13 @@ def test_a_mask_can_be_added_after_an_edit_failed_its_schema(
     ids=lambda value: ascii(value)[:30],
 )
 def test_an_error_keeps_everything_but_the_masked_values(body: str | bytes, error: str | bytes, displayed: str) -> None:
-    payload = Opened(body if isinstance(body, bytes) else body.encode(), ((ERROR, error),))
-    assert masking.shown(payload, ["name"]).headers[0].value == displayed
+    payload = PlainPayload(body if isinstance(body, bytes) else body.encode(), ((ERROR, error),))
+    assert masking.mask_payload(payload, ["name"]).headers[0].value == displayed
 
 
 def test_the_value_of_a_masked_header_is_hidden_in_errors_and_the_body() -> None:
-    payload = Opened(
+    payload = PlainPayload(
         b'{"by": "pat.example", "seen": {"pat.example": 1}}', (("x-user", b"pat.example"), (ERROR, "No pat.example"))
     )
-    displayed = masking.shown(payload, ["x-user"])
+    displayed = masking.mask_payload(payload, ["x-user"])
     assert (json.loads(displayed.body), displayed.headers[1].value) == ({"by": HIDDEN, "seen": HIDDEN}, f"No {HIDDEN}")

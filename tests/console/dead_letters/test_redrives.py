@@ -250,7 +250,7 @@ def test_it_is_paused_resumed_and_cancelled_each_with_what_it_comes_to(
     done = client.post(address, {"act": "cancel", "note": "Another way"}, follow=True)
     assert "are open again." in text(done)
     assert "every 3s" not in done.content.decode()
-    assert ledger.imbalance() == 0
+    assert ledger.count_imbalance() == 0
 
 
 def test_a_refusal_and_what_was_typed_stay_until_somebody_goes_on(
@@ -325,7 +325,7 @@ def test_processed_presumed_and_come_back_are_counted_apart_and_each_shows_its_l
     ledger.move(done, DeadLetter.State.RESOLVED)
     ledger.move(back, DeadLetter.State.RETURNED)
     job.items.filter(letter=back).update(came_back=True)
-    recovery.presume(at=redriving.over())
+    recovery.presume_resolved(at=redriving.over())
     client, address = browse(oncall), reverse("redrive", args=[job.pk])
     page = client.get(address)
     assert "4 sent 0 waiting 1 processed 2 presumed processed 1 failed again" in text(page)
@@ -404,7 +404,7 @@ def test_the_list_costs_the_same_with_three_and_with_thirty(
     for size in (3, 30):
         for number in range(RedriveJob.objects.count(), size):
             letters.letter(source)
-            jobs.cancel(redriving.begun(source, by=oncall), why=f"Test {number}", by=oncall)
+            jobs.cancel(redriving.begun(source, by=oncall), reason=f"Test {number}", by=oncall)
         redriving.begun(source, letters.letter(source), by=oncall)
         with django_assert_num_queries(5):
             page = client.get(reverse("redrives"))
@@ -439,4 +439,4 @@ def lost(job: RedriveJob, letter: DeadLetter) -> None:
     letter.refresh_from_db()
     if letter.state == "queued":
         ledger.move(letter, DeadLetter.State.PUBLISHING)
-    recovery.sweep()
+    recovery.expire_attempts()

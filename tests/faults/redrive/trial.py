@@ -248,7 +248,7 @@ class Trial:
             opened = self.letters.filter(state=State.OPEN).count()
             is_harvested = self.harvested() == self.total
             if opened and not gathering.exists() and (is_harvested or opened > self.total // 5):
-                job = jobs.draft(
+                job = jobs.create_draft(
                     source,
                     {},
                     reason="The provider is back",
@@ -270,7 +270,7 @@ class Trial:
         for letter in uncertain:
             # A worker that was paused, or that sends the message again, may have resolved it first.
             with suppress(DomainError):
-                actions.settle_uncertain(letter, arrived=letter.wire_id in arrived, why="Looked.", by=ops)
+                actions.settle_uncertain(letter, arrived=letter.wire_id in arrived, reason="Looked.", by=ops)
                 self.found.settled_by_hand += 1
         self.moved_at = time.monotonic()
 

@@ -22,7 +22,7 @@ State = DeadLetter.State
 @pytest.fixture(autouse=True)
 def _books_balance(db: None) -> Iterator[None]:
     yield
-    assert ledger.imbalance() == 0
+    assert ledger.count_imbalance() == 0
 
 
 @shared_fixture
@@ -32,9 +32,9 @@ def source(approved: Integration, oncall: Person) -> DeadLetterSource:
 
 def test_what_is_parked_is_opened_again(source: DeadLetterSource, oncall: Person) -> None:
     keys = [made.letter(source).pk for _ in range(3)]
-    assert actions.park(source, keys[:2], why="Broken for good", by=oncall) == 2
-    assert actions.archive(source, keys[1:], why="Old", by=oncall) == 2
-    assert actions.reopen(source, keys, why="Mended", by=oncall) == 3
+    assert actions.park(source, keys[:2], reason="Broken for good", by=oncall) == 2
+    assert actions.archive(source, keys[1:], reason="Old", by=oncall) == 2
+    assert actions.reopen(source, keys, reason="Mended", by=oncall) == 3
     told = Event.objects.filter(kind__startswith="letter.").order_by("id").values_list("kind", flat=True)
     assert list(told) == ["letter.parked", "letter.archived", "letter.reopened"]
     event = Event.objects.get(kind="letter.parked")
@@ -53,19 +53,19 @@ def test_an_act_needs_a_reason_a_right_and_a_letter_it_fits(
 ) -> None:
     letter = made.letter(source)
     with pytest.raises(NotAllowed):
-        actions.park(source, [letter.pk], why="Because", by=mallory)
+        actions.park(source, [letter.pk], reason="Because", by=mallory)
     with pytest.raises(Invalid, match="why: is missing"):
-        actions.park(source, [letter.pk], why=" ", by=oncall)
+        actions.park(source, [letter.pk], reason=" ", by=oncall)
     with pytest.raises(Conflict, match="None of them is parked or archived"):
-        actions.reopen(source, [letter.pk], why="Because", by=oncall)
+        actions.reopen(source, [letter.pk], reason="Because", by=oncall)
     other = made.source(source.integration, source.broker)
     with pytest.raises(Conflict):
-        actions.park(other, [letter.pk], why="Because", by=oncall)
+        actions.park(other, [letter.pk], reason="Because", by=oncall)
 
 
 def test_what_is_discarded_is_gone_and_its_row_stays(source: DeadLetterSource, oncall: Person) -> None:
     letter, other = (made.letter(source, facts={"order": "o-1"}) for _ in range(2))
-    assert actions.discard(source, [letter.pk], why="A test order", by=oncall) == 1
+    assert actions.discard(source, [letter.pk], reason="A test order", by=oncall) == 1
     letter.refresh_from_db()
     assert (letter.state, letter.moved_by, letter.why) == ("discarded", oncall, "A test order")
     assert list(Payload.objects.values_list("letter", flat=True)) == [other.pk]
@@ -89,43 +89,45 @@ def test_letters_of_a_critical_integration_are_discarded_by_two(
     cora.groups.add(landscape.group_of("on-call"))
     letter = made.letter(source)
     with pytest.raises(Conflict, match="Discarding these messages requires two people: Orders to payments is critical"):
-        actions.discard(source, [letter.pk], why="Test orders", by=oncall)
-    actions.archive(source, [letter.pk], why="Test orders", by=oncall)
+        actions.discard(source, [letter.pk], reason="Test orders", by=oncall)
+    actions.archive(source, [letter.pk], reason="Test orders", by=oncall)
     with pytest.raises(Conflict, match="two people"):
-        actions.discard(source, [letter.pk], why="Test orders", by=oncall)
-    assert actions.discard(source, [letter.pk], why="Seen, they are", by=cora) == 1
+        actions.discard(source, [letter.pk], reason="Test orders", by=oncall)
+    assert actions.discard(source, [letter.pk], reason="Seen, they are", by=cora) == 1
 
 
 def test_many_are_two_peoples_to_discard_in_however_many_portions(
     source: DeadLetterSource, oncall: Person, cora: Person, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(actions, "MANY", 3)
+    monkeypatch.setattr(actions, "SECOND_PERSON_THRESHOLD", 3)
     cora.groups.add(landscape.group_of("on-call"))
     keys = [made.letter(source).pk for _ in range(8)]
-    assert actions.discard(source, keys[:2], why="Test orders", by=oncall) == 2
+    assert actions.discard(source, keys[:2], reason="Test orders", by=oncall) == 2
     with pytest.raises(
         Conflict, match=f"with those that {oncall.name} discarded alone in the last 24 hours, .* than 3"
     ):
-        actions.discard(source, keys[2:4], why="Test orders", by=oncall)
-    actions.archive(source, keys[3:4], why="Test orders", by=oncall)
+        actions.discard(source, keys[2:4], reason="Test orders", by=oncall)
+    actions.archive(source, keys[3:4], reason="Test orders", by=oncall)
     with pytest.raises(Conflict, match="Discarding these messages requires two people"):
-        actions.discard(source, keys[2:4], why="Test orders", by=oncall)
-    actions.archive(source, keys[4:7], why="Test orders", by=cora)
-    assert actions.discard(source, keys[4:7], why="Seen, they are", by=oncall) == 3
-    assert actions.discard(source, keys[2:3], why="The third", by=oncall) == 1, "what two discarded is nobody's alone"
+        actions.discard(source, keys[2:4], reason="Test orders", by=oncall)
+    actions.archive(source, keys[4:7], reason="Test orders", by=cora)
+    assert actions.discard(source, keys[4:7], reason="Seen, they are", by=oncall) == 3
+    assert actions.discard(source, keys[2:3], reason="The third", by=oncall) == 1, (
+        "what two discarded is nobody's alone"
+    )
     with pytest.raises(Conflict, match="Discarding these messages requires two people"):
-        actions.discard(source, keys[7:], why="The fourth", by=oncall)
+        actions.discard(source, keys[7:], reason="The fourth", by=oncall)
     other = made.source(source.integration, source.broker, by=oncall)
-    assert actions.discard(other, [made.letter(other).pk], why="Elsewhere", by=oncall) == 1
-    assert actions.discard(source, keys[7:], why="By another", by=cora) == 1
+    assert actions.discard(other, [made.letter(other).pk], reason="Elsewhere", by=oncall) == 1
+    assert actions.discard(source, keys[7:], reason="By another", by=cora) == 1
     monkeypatch.setattr(actions, "A_DAY", timedelta())
-    assert actions.discard(source, keys[3:4], why="The next day", by=oncall) == 1
+    assert actions.discard(source, keys[3:4], reason="The next day", by=oncall) == 1
 
 
 def test_letters_are_handed_over_and_talked_about(source: DeadLetterSource, oncall: Person, cora: Person) -> None:
     letter = made.letter(source)
     assert actions.assign(source, [letter.pk], to=cora, by=oncall) == 1
-    noted = actions.note(letter, text="The customer called.", by=oncall)
+    noted = actions.add_note(letter, text="The customer called.", by=oncall)
     letter.refresh_from_db()
     assert letter.assignee == cora
     assert [each.text for each in letter.notes.all()] == ["The customer called."]
@@ -137,4 +139,4 @@ def test_letters_are_handed_over_and_talked_about(source: DeadLetterSource, onca
 
 def test_only_what_is_uncertain_is_settled_by_hand(source: DeadLetterSource, oncall: Person) -> None:
     with pytest.raises(Conflict, match="It is open"):
-        actions.settle_uncertain(made.letter(source), arrived=True, why="I looked", by=oncall)
+        actions.settle_uncertain(made.letter(source), arrived=True, reason="I looked", by=oncall)

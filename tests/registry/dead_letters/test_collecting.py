@@ -28,7 +28,7 @@ from registry.dead_letters import (
     payloads,
     sources,
 )
-from registry.dead_letters.brokers import Found
+from registry.dead_letters.brokers import BrokerMessage
 from registry.models import (
     DeadLetter,
     DeadLetterGroup,
@@ -81,8 +81,8 @@ def orders(count: int) -> list[dict[str, Any]]:
     return [{"body": json.dumps({"order": n}), "message-id": f"id-{n}", **LATE} for n in range(count)]
 
 
-def found(body: bytes = b"{}", *headers: tuple[str, Any], position: str = "1-1", **more: Any) -> Found:
-    return Found(position, body, headers, **more)
+def found(body: bytes = b"{}", *headers: tuple[str, Any], position: str = "1-1", **more: Any) -> BrokerMessage:
+    return BrokerMessage(position, body, headers, **more)
 
 
 def test_large_letters_are_written_some_at_a_time(stream: DeadLetterSource, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -90,7 +90,7 @@ def test_large_letters_are_written_some_at_a_time(stream: DeadLetterSource, monk
     with CaptureQueriesContext(connection) as captured:
         made = taken(stream, *(found(b"x" * 900, position=f"{number}-1") for number in range(5)))
     assert sum(each["sql"].startswith('INSERT INTO "registry_payload"') for each in captured) == 2
-    assert [payloads.opened(each).body for each in made] == [b"x" * 900] * 5
+    assert [payloads.decrypt(each).body for each in made] == [b"x" * 900] * 5
 
 
 def lease_over(source: DeadLetterSource) -> None:
@@ -106,10 +106,12 @@ def test_letters_are_copied_once_and_left_where_they_are(stream: DeadLetterSourc
     rows = list(DeadLetter.objects.order_by("id"))
     assert [each.wire_id for each in rows[:3]] == ["id-0", "id-1", "id-2"]
     assert rows[3].wire_id.startswith("reg:")
-    assert payloads.opened(rows[3]) == payloads.Opened(b"\x00\xff", (("dead-letter-exception-class-name", b"Late"),))
+    assert payloads.decrypt(rows[3]) == payloads.PlainPayload(
+        b"\x00\xff", (("dead-letter-exception-class-name", b"Late"),)
+    )
     stream.refresh_from_db()
     assert (stream.harvested, stream.trouble, stream.lease_until) == (4, "", None)
-    assert (client.xlen(stream.place), ledger.imbalance()) == (4, 0)
+    assert (client.xlen(stream.place), ledger.count_imbalance()) == (4, 0)
 
 
 def test_many_are_taken_in_in_turns(stream: DeadLetterSource, client: Any) -> None:
@@ -126,7 +128,7 @@ def test_a_batch_takes_this_many_statements(stream: DeadLetterSource, django_ass
     # The lock, the numbers, the groups (twice), the messages, which of them are new, the payloads, the groups' counts
     # and hours, the source, and two for a savepoint.
     with django_assert_num_queries(12):
-        message_store.keep(reader, batch)
+        message_store.store(reader, batch)
 
 
 def test_letters_that_died_of_the_same_are_one_group(stream: DeadLetterSource) -> None:
@@ -161,12 +163,12 @@ def test_who_dies_after_the_commit_is_followed_by_one_who_starts_behind_it(
     reader = leases.claim(stream.pk)
     assert reader is not None
     with connections.open(stream.broker, stream.place) as broker:
-        looked = broker.look("", 3)
-        message_store.keep(reader, looked.messages, cursor=looked.cursor)
+        looked = broker.peek("", 3)
+        message_store.store(reader, looked.messages, cursor=looked.cursor)
     assert collecting.collect(stream.pk) == 0
     lease_over(stream)
     assert collecting.collect(stream.pk) == 1
-    assert (DeadLetter.objects.count(), ledger.imbalance()) == (4, 0)
+    assert (DeadLetter.objects.count(), ledger.count_imbalance()) == (4, 0)
 
 
 def test_who_was_slower_than_their_lease_writes_nothing(stream: DeadLetterSource, client: Any) -> None:
@@ -176,9 +178,9 @@ def test_who_was_slower_than_their_lease_writes_nothing(stream: DeadLetterSource
     lease_over(stream)
     assert collecting.collect(stream.pk) == 4
     with pytest.raises(leases.LostLease):
-        message_store.keep(slow, [found(position="9-9")], cursor="0-1")
+        message_store.store(slow, [found(position="9-9")], cursor="0-1")
     stream.refresh_from_db()
-    assert (stream.harvested, DeadLetter.objects.count(), ledger.imbalance()) == (4, 4, 0)
+    assert (stream.harvested, DeadLetter.objects.count(), ledger.count_imbalance()) == (4, 4, 0)
     assert stream.cursor != "0-1"
 
 
@@ -187,7 +189,7 @@ def test_who_reads_while_the_mode_changes_writes_nothing(stream: DeadLetterSourc
     assert reader is not None
     sources.change_mode(stream, "counts", by=ada)
     with pytest.raises(leases.LostLease):
-        message_store.keep(reader, [found()])
+        message_store.store(reader, [found()])
     assert collecting.collect(stream.pk) == 0
 
 
@@ -197,8 +199,8 @@ def test_what_is_hidden_while_a_batch_is_read_is_hidden_in_it(stream: DeadLetter
     terms: Any = {"retention_days": 7, "max_redrives": 3, "unknown_policy": "", "returns_within_seconds": 60}
     sources.change(stream, masked=["customer"], searchable=["region"], by=ada, **terms)
     body = b'{"customer": {"email": "cora@example.com"}, "region": "eu"}'
-    message_store.keep(reader, [found(body)])
-    assert (DeadLetter.objects.get().facts, bool(reader.terms.mask)) == ({"region": "eu"}, True)
+    message_store.store(reader, [found(body)])
+    assert (DeadLetter.objects.get().facts, bool(reader.design.mask)) == ({"region": "eu"}, True)
 
 
 @pytest.mark.django_db(transaction=True)
@@ -219,7 +221,7 @@ def test_several_at_once_take_each_letter_once(stream: DeadLetterSource, client:
         each.join()
     counts.append(collecting.collect(stream.pk))
     assert sum(counts) == DeadLetter.objects.count() == 1_100
-    assert ledger.imbalance() == 0
+    assert ledger.count_imbalance() == 0
 
 
 def test_what_was_seen_before_is_not_taken_again(stream: DeadLetterSource, client: Any) -> None:
@@ -227,7 +229,7 @@ def test_what_was_seen_before_is_not_taken_again(stream: DeadLetterSource, clien
     collecting.collect(stream.pk)
     DeadLetterSource.objects.update(cursor="")
     assert collecting.collect(stream.pk) == 0
-    assert (DeadLetterGroup.objects.get().letters, Payload.objects.count(), ledger.imbalance()) == (2, 2, 0)
+    assert (DeadLetterGroup.objects.get().letters, Payload.objects.count(), ledger.count_imbalance()) == (2, 2, 0)
 
 
 def test_a_broker_that_does_not_answer_is_told_at_the_source_and_holds_up_nobody(
@@ -254,13 +256,13 @@ def test_a_source_is_read_through_when_its_end_was_reached_without_trouble(
     assert collecting.collect(stream.pk, limit=500) == 500
     assert read_through_at() is None, "there is more"
     began = timezone.now()
-    keep, kept = message_store.keep, []
+    keep, kept = message_store.store, []
 
-    def late(*given: Any, **more: Any) -> message_store.Kept:
+    def late(*given: Any, **more: Any) -> message_store.StoredBatch:
         kept.append(timezone.now())
         return keep(*given, **more)
 
-    monkeypatch.setattr(message_store, "keep", late)
+    monkeypatch.setattr(message_store, "store", late)
     assert collecting.collect(stream.pk) == 100
     through = read_through_at()
     assert through
@@ -297,7 +299,7 @@ def test_a_log_made_anew_is_read_from_its_beginning_and_that_is_told(stream: Dea
     assert stream.made_anew_at is not None
     assert DeadLetter.objects.values("identity").distinct().count() == 10
     assert [json.loads(each)["generation"] for each in told("source.made_anew")] == [1, 2]
-    assert ledger.imbalance() == 0
+    assert ledger.count_imbalance() == 0
 
 
 def told(kind: str) -> list[str]:
@@ -312,7 +314,7 @@ def test_a_log_that_went_back_brings_nothing_twice(stream: DeadLetterSource, cli
     numbered(client, stream, "one")
     assert collecting.collect(stream.pk) == 0
     stream.refresh_from_db()
-    assert (stream.generation, stream.harvested, ledger.imbalance()) == (2, 5, 0)
+    assert (stream.generation, stream.harvested, ledger.count_imbalance()) == (2, 5, 0)
 
 
 def test_a_log_made_anew_brings_back_nothing_that_was_discarded_or_has_expired(
@@ -323,12 +325,12 @@ def test_a_log_made_anew_brings_back_nothing_that_was_discarded_or_has_expired(
     first, second, third = DeadLetter.objects.order_by("pk")
     for letter, state in ((first, "discarded"), (second, "expired"), (third, "discarded")):
         assert ledger.move(letter, state)
-        payloads.forget([letter.pk])
+        payloads.delete([letter.pk])
     numbered(client, stream, "one", "two", "another")
     DeadLetterSource.objects.update(cursor="9-0 gone")
     assert collecting.collect(stream.pk) == 1, "one of another size is another"
     stream.refresh_from_db()
-    assert (stream.generation, ledger.imbalance()) == (1, 0)
+    assert (stream.generation, ledger.count_imbalance()) == (1, 0)
 
 
 def test_a_cursor_from_before_it_held_what_lies_there_learns_it(stream: DeadLetterSource, client: Any) -> None:
@@ -358,7 +360,7 @@ def test_a_redis_at_another_address_is_read_from_the_beginning_and_brings_nothin
     connections.save(url="redis://elsewhere.example.com:6379/0", **same)
     connections.save(url=at.url, **same)
     with pytest.raises(leases.LostLease):
-        message_store.keep(reader, [found()])
+        message_store.store(reader, [found()])
     assert collecting.collect(stream.pk) == 1
     stream.refresh_from_db()
     assert (stream.generation, stream.made_anew_at, stream.harvested) == (1, None, 4)
@@ -401,9 +403,9 @@ def test_where_cloudevents_say_no_type_the_library_does(stream: DeadLetterSource
 def test_a_brokers_key_orders_letters_unless_the_design_says_nothing_does(stream: DeadLetterSource) -> None:
     one, other = taken(stream, found(key=b"k-1"), found(key=b"\xff\x00", position="1-2"))
     assert (one.ordering_key, other.ordering_key) == ("k-1", "0xff00")
-    assert payloads.opened(other).key == b"\xff\x00"
-    unordered = parsing.Terms(is_ordered=False)
-    letter = parsing.letter(stream, found(key=b"k"), unordered, at=timezone.now(), attempt=None)
+    assert payloads.decrypt(other).key == b"\xff\x00"
+    unordered = parsing.TopicDesign(is_ordered=False)
+    letter = parsing.build_dead_letter(stream, found(key=b"k"), unordered, at=timezone.now(), attempt=None)
     assert letter.ordering_key == ""
 
 
@@ -485,7 +487,7 @@ BODIES = st.binary(max_size=200) | st.recursive(
 ).map(lambda value: json.dumps(value).encode())
 PLACES = itertools.count(1)
 MESSAGES = st.builds(
-    Found,
+    BrokerMessage,
     position=st.builds(lambda: f"{next(PLACES)}-0"),
     body=BODIES,
     headers=st.lists(st.tuples(NAMES, VALUES), max_size=4).map(tuple),
@@ -498,15 +500,15 @@ MESSAGES = st.builds(
 
 @given(st.lists(MESSAGES, min_size=1, max_size=8))
 def test_whatever_is_in_a_message_a_letter_comes_out_and_its_bytes_stay(
-    stream: DeadLetterSource, messages: list[Found]
+    stream: DeadLetterSource, messages: list[BrokerMessage]
 ) -> None:
     rows = taken(stream, *messages)
     assert len(rows) == len(messages)
     for row, each in zip(rows, messages, strict=True):
-        opened = payloads.opened(row)
+        opened = payloads.decrypt(row)
         assert (opened.body, opened.key, len(opened.headers)) == (each.body, each.key, len(each.headers))
         assert [name for name, _ in opened.headers if name.isascii()] == [n for n, _ in each.headers if n.isascii()]
-    assert ledger.imbalance() == 0
+    assert ledger.count_imbalance() == 0
 
 
 @pytest.mark.parametrize(
@@ -518,7 +520,7 @@ def test_whatever_is_in_a_message_a_letter_comes_out_and_its_bytes_stay(
 )
 def test_headers_come_back_as_they_were(stream: DeadLetterSource, value: Any) -> None:
     [letter] = taken(stream, found(b"", ("name", value), ("name", "twice")))
-    assert payloads.opened(letter).headers == (("name", value), ("name", "twice"))
+    assert payloads.decrypt(letter).headers == (("name", value), ("name", "twice"))
 
 
 # --- letters that came back --------------------------------------------------------------------------------------
@@ -530,7 +532,7 @@ def attempt(stream: DeadLetterSource, ops: Person) -> RedriveAttempt:
     return letters.sent_again(letters.letter(stream, wire_id="id-1"), by=ops)
 
 
-def again(attempt: RedriveAttempt, name: str = "x-registry-attempt", **more: Any) -> Found:
+def again(attempt: RedriveAttempt, name: str = "x-registry-attempt", **more: Any) -> BrokerMessage:
     ours = ((name, str(attempt.pk).encode()), ("x-registry-root", str(attempt.letter_id).encode()))
     return found(b"{}", *ours, **{"message_id": "id-1", "position": "5-1"} | more)
 
@@ -547,7 +549,7 @@ def test_a_letter_that_came_back_is_a_new_row_of_the_same_lineage(
     )
     assert DeadLetter.objects.get(pk=attempt.letter_id).state == "returned"
     assert taken(stream, again(attempt)) == []
-    assert ledger.imbalance() == 0
+    assert ledger.count_imbalance() == 0
 
 
 def test_one_that_came_back_too_often_is_parked(stream: DeadLetterSource, attempt: RedriveAttempt) -> None:
@@ -588,7 +590,7 @@ def test_what_dies_again_as_it_did_before_is_parked_and_not_lost(stream: DeadLet
     again = letters.sent_again(second, by=ops)
     [third] = taken(stream, bare)
     assert (third.parent, third.root, third.identity) == (second, first, f"attempt:{again.pk}/same")
-    assert ledger.imbalance() == 0
+    assert ledger.count_imbalance() == 0
 
 
 @pytest.mark.parametrize(("kind", "state"), [("rabbitmq", "refused"), ("sqs", "confirmed")])

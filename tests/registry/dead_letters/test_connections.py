@@ -90,16 +90,19 @@ def test_an_address_says_no_more_than_is_checked(production: Environment, ada: P
     kind, what = ELSEWHERE[url]
     assert refusal(production, ada, kind=kind, url=url) == ("url", what)
     kept = letters.broker(production, kind=kind, url=url)
-    with pytest.raises(connections.Refused, match="The broker's address "), connections.open(kept, "dead"):
+    with (
+        pytest.raises(connections.BlockedConnectionError, match="The broker's address "),
+        connections.open(kept, "dead"),
+    ):
         pytest.fail("It was opened.")
-    tried = connections.tried(kept, "dead", by=ada)
+    tried = connections.test_connection(kept, "dead", by=ada)
     assert (tried.is_reached, what in tried.words) == (False, True)
 
 
 @pytest.mark.parametrize(
     ("kind", "url"),
     [
-        *((kind, form.shown) for kind, form in addresses.FORMS.items()),
+        *((kind, form.shown) for kind, form in addresses.FORMATS.items()),
         ("rabbitmq", "amqp://rabbit"),
         ("rabbitmq", "amqp://rabbit/a%2Fb@c"),
         ("redis-streams", "redis://[fd00::1]:6380/"),
@@ -128,9 +131,9 @@ def test_a_kafka_elsewhere_is_not_reached(production: Environment, settings: Any
 def test_a_socket_is_the_one_that_its_client_opens(production: Environment, settings: Any, tmp_path: Path) -> None:
     settings.BROKER_SOCKETS = [str(tmp_path)]
     broker = letters.broker(production, url=f"unix://{tmp_path}/..%2F..%2F..%2Fvar%2Frun%2Fother.sock")
-    assert connections.closed_doors(broker) == [broker.url]
+    assert connections.list_missing_networks(broker) == [broker.url]
     with (
-        pytest.raises(connections.Refused, match="Local sockets"),
+        pytest.raises(connections.BlockedConnectionError, match="Local sockets"),
         connections.open(broker, "dead"),
     ):
         pytest.fail("It was opened.")
@@ -150,7 +153,7 @@ def test_a_client_that_fails_otherwise_is_an_answer_too(
     assert str(refused.value) == "The client of Redis Streams fails with ValueError. See the log for details."
     assert "ValueError while connecting to" in caplog.text
     assert "horse" not in caplog.text
-    assert not connections.tried(broker, "dead", by=ada).is_reached
+    assert not connections.test_connection(broker, "dead", by=ada).is_reached
 
 
 def test_what_fails_while_a_place_is_held_is_left_as_it_is(production: Environment) -> None:
@@ -184,7 +187,7 @@ def test_where_nothing_is_allowed_the_refusal_says_what_to_add(production: Envir
         pytest.fail("It was opened.")
     assert "Connections there are not allowed: add " in str(refused.value)
     assert ":5672 to BROKER_NETWORKS." in str(refused.value)
-    assert set(connections.closed_doors(broker)) <= {"127.0.0.1/32:5672", "[::1/128]:5672"}
+    assert set(connections.list_missing_networks(broker)) <= {"127.0.0.1/32:5672", "[::1/128]:5672"}
 
 
 def test_another_port_or_a_wrapped_address_is_another_door(production: Environment, settings: Any) -> None:
@@ -196,15 +199,15 @@ def test_another_port_or_a_wrapped_address_is_another_door(production: Environme
         "amqps://127.0.0.1": ["127.0.0.1/32:5671"],
     }
     for url, missing in doors.items():
-        assert connections.closed_doors(letters.broker(production, kind="rabbitmq", url=url)) == missing
+        assert connections.list_missing_networks(letters.broker(production, kind="rabbitmq", url=url)) == missing
     kafka = letters.broker(production, kind="kafka", url="kafka://127.0.0.1:5672,10.0.0.1")
-    assert connections.closed_doors(kafka) == ["10.0.0.1/32:9092"]
+    assert connections.list_missing_networks(kafka) == ["10.0.0.1/32:9092"]
 
 
 def test_sockets_of_others_are_not_reached(production: Environment, settings: Any) -> None:
     settings.BROKER_SOCKETS = []
     broker = letters.broker(production, url=settings.REDIS_URL)
-    with pytest.raises(connections.Refused), connections.open(broker, "dead"):
+    with pytest.raises(connections.BlockedConnectionError), connections.open(broker, "dead"):
         pytest.fail("It was opened.")
 
 

@@ -69,12 +69,12 @@ def test_equal_letters_are_as_many_when_the_reader_dies_before_its_commit(
     queue: DeadLetterSource, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     with monkeypatch.context() as patch:
-        patch.setattr(message_store, "keep", dies)
+        patch.setattr(message_store, "store", dies)
         with pytest.raises(Killed):
             collecting.collect(queue.pk)
     assert DeadLetter.objects.count() == 0
     assert taken_in(queue) == TWINS
-    assert (DeadLetter.objects.count(), ledger.imbalance()) == (TWINS, 0)
+    assert (DeadLetter.objects.count(), ledger.count_imbalance()) == (TWINS, 0)
 
 
 def test_equal_letters_are_as_many_when_the_reader_dies_between_commit_and_acknowledgement(
@@ -83,7 +83,7 @@ def test_equal_letters_are_as_many_when_the_reader_dies_between_commit_and_ackno
     with pytest.raises(Killed):
         commit_and_die(queue, 5)
     assert taken_in(queue) == TWINS - 5
-    assert (DeadLetter.objects.count(), ledger.imbalance()) == (TWINS, 0)
+    assert (DeadLetter.objects.count(), ledger.count_imbalance()) == (TWINS, 0)
     assert len({each.wire_id for each in DeadLetter.objects.all()}) == TWINS
 
 
@@ -96,7 +96,7 @@ def test_one_letter_with_an_id_tells_that_its_whole_batch_is_back_however_many_r
     for _ in range(3):
         noted_and_died(queue)
     assert taken_in(queue) == 0
-    assert (DeadLetter.objects.count(), ledger.imbalance()) == (TWINS + 1, 0)
+    assert (DeadLetter.objects.count(), ledger.count_imbalance()) == (TWINS + 1, 0)
 
 
 def test_letters_equal_to_those_of_an_acknowledged_batch_are_new(queue: DeadLetterSource, world: QuorumWorld) -> None:
@@ -106,7 +106,7 @@ def test_letters_equal_to_those_of_an_acknowledged_batch_are_new(queue: DeadLett
     for _ in range(5):
         world.put_bare(queue_place(queue), b"the same")
     assert taken_in(queue) == 5
-    assert (DeadLetter.objects.count(), ledger.imbalance()) == (TWINS + 6, 0)
+    assert (DeadLetter.objects.count(), ledger.count_imbalance()) == (TWINS + 6, 0)
 
 
 def test_a_second_death_with_the_id_and_headers_of_the_first_is_not_acknowledged_and_lost(
@@ -120,7 +120,7 @@ def test_a_second_death_with_the_id_and_headers_of_the_first_is_not_acknowledged
     world.put(queue_place(queue), died)
     assert taken_in(queue) == 1
     told = DeadLetter.objects.filter(wire_id="evt-1").order_by("pk").values_list("state", "parent")
-    assert (list(told), ledger.imbalance()) == ([("returned", None), ("parked", first.pk)], 0)
+    assert (list(told), ledger.count_imbalance()) == ([("returned", None), ("parked", first.pk)], 0)
 
 
 def test_what_a_dead_reader_held_comes_back_in_its_order(queue: DeadLetterSource, world: QuorumWorld) -> None:
@@ -143,7 +143,7 @@ def noted_and_died(queue: DeadLetterSource) -> None:
     DeadLetterSource.objects.filter(pk=queue.pk).update(lease_until=timezone.now())
     reader = leases.claim(queue.pk)
     assert reader is not None
-    message_store.expect(reader)
+    message_store.expect_redelivery(reader)
 
 
 def commit_and_die(queue: DeadLetterSource, count: int, *, acknowledges: bool = False) -> None:
@@ -151,11 +151,11 @@ def commit_and_die(queue: DeadLetterSource, count: int, *, acknowledges: bool = 
     assert reader is not None
     with (
         connections.open(reader.source.broker, queue.place, "quorum") as broker,
-        broker.take(count, once_alone=lambda: message_store.expect(reader)) as taken,
+        broker.take(count, on_exclusive=lambda: message_store.expect_redelivery(reader)) as taken,
     ):
-        assert message_store.keep(reader, taken.messages).letters == count
+        assert message_store.store(reader, taken.messages).letters == count
         if acknowledges:
-            taken.settle()
+            taken.acknowledge()
         dies()
 
 
@@ -168,7 +168,7 @@ def test_what_nobody_foresaw_is_not_tried_again_every_few_seconds(
 ) -> None:
     """A queue counts each delivery, and some drop a message after twenty."""
     with monkeypatch.context() as patch:
-        patch.setattr(message_store, "keep", fails)
+        patch.setattr(message_store, "store", fails)
         assert collecting.collect(queue.pk) == 0
     queue.refresh_from_db()
     assert queue.trouble == (

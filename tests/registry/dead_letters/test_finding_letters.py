@@ -41,7 +41,7 @@ def found(source: DeadLetterSource, **asked: Any) -> list[DeadLetter]:
         page = selector.page(source, state=state, cursor=page.previous, size=1)
         back = page.rows + back
     assert back == forth
-    assert set(selector.of(source).filter(**({"state": state} if state else {}))) == set(forth)
+    assert set(selector.select(source).filter(**({"state": state} if state else {}))) == set(forth)
     return forth
 
 
@@ -92,19 +92,19 @@ def test_letters_are_found_by_whatever_is_known_of_them(
 
 
 def test_a_word_of_two_letters_is_not_looked_for(source: DeadLetterSource) -> None:
-    for ask in (Selector.page, Selector.of):
+    for ask in (Selector.page, Selector.select):
         with pytest.raises(Invalid) as refused:
             ask(Selector(q="ab"), source)
         assert [each.path for each in refused.value.problems] == ["q"]
 
 
 def test_what_is_hidden_is_not_searched_by(source: DeadLetterSource) -> None:
-    assert sources.searched_by(source) == ["tenant", "customer.id"]
+    assert sources.list_searchable_names(source) == ["tenant", "customer.id"]
     source.masked = ["customer"]
-    assert sources.searched_by(source) == ["tenant"]
+    assert sources.list_searchable_names(source) == ["tenant"]
     for name in ("customer.id", "order"):
         with pytest.raises(Invalid) as refused:
-            Selector(facts={name: "c-7"}).known_to(source)
+            Selector(facts={name: "c-7"}).require_searchable(source)
         assert [each.path for each in refused.value.problems] == [f"facts.{name}"]
 
 

@@ -41,7 +41,7 @@ def source(approved: Integration, ops: Person) -> DeadLetterSource:
 def test_a_step_is_taken_once_however_many_try(source: DeadLetterSource, ops: Person) -> None:
     letter = letters.letter(source)
     stale = DeadLetter.objects.get(pk=letter.pk)
-    assert ledger.move(letter, State.PARKED, by=ops, why="Broken for good")
+    assert ledger.move(letter, State.PARKED, by=ops, reason="Broken for good")
     assert not ledger.move(stale, State.ARCHIVED, by=ops)
     letter.refresh_from_db()
     assert (letter.state, letter.version, letter.moved_by, letter.why) == ("parked", 2, ops, "Broken for good")
@@ -49,8 +49,8 @@ def test_a_step_is_taken_once_however_many_try(source: DeadLetterSource, ops: Pe
 
 def test_the_database_writes_the_history(source: DeadLetterSource, ops: Person) -> None:
     letter = letters.letter(source)
-    ledger.move(letter, State.PARKED, by=ops, why="Broken for good")
-    ledger.move(letter, State.OPEN, why="Mended")
+    ledger.move(letter, State.PARKED, by=ops, reason="Broken for good")
+    ledger.move(letter, State.OPEN, reason="Mended")
     told = letter.moves.values_list("version", "was", "became", "by__username", "why")
     assert list(told) == [
         (1, "", "open", None, ""),
@@ -115,9 +115,9 @@ def test_one_letter_of_a_key_is_on_its_way_at_a_time(source: DeadLetterSource) -
 def test_the_books_balance_until_something_is_lost(source: DeadLetterSource) -> None:
     for _ in range(3):
         letters.letter(source)
-    assert ledger.imbalance() == 0
+    assert ledger.count_imbalance() == 0
     DeadLetterSource.objects.update(harvested=5)
-    [balance] = ledger.balances()
+    [balance] = ledger.list_balances()
     assert (balance.harvested, balance.total, balance.missing, balance.imbalance) == (5, 3, 2, 2)
 
 
@@ -125,13 +125,13 @@ def test_a_letter_being_sent_without_an_attempt_is_told(source: DeadLetterSource
     letter = letters.letter(source)
     for state in (State.QUEUED, State.PUBLISHING):
         ledger.move(letter, state)
-        assert ledger.imbalance() == 1
+        assert ledger.count_imbalance() == 1
 
 
 def test_many_take_the_same_step_at_once(source: DeadLetterSource, ops: Person) -> None:
     made = [letters.letter(source) for _ in range(3)]
     ledger.move(made[0], State.PARKED)
     at = timezone.now()
-    assert ledger.move_all([each.pk for each in made], State.OPEN, State.ARCHIVED, by=ops, why="Old", at=at) == 2
+    assert ledger.move_all([each.pk for each in made], State.OPEN, State.ARCHIVED, by=ops, reason="Old", at=at) == 2
     states = list(source.letters.order_by("pk").values_list("state", "version", "moved_at"))
     assert states[1:] == list(itertools.repeat(("archived", 2, at), 2))

@@ -6,8 +6,8 @@ from typing import Any
 import pytest
 
 from registry.dead_letters import masking
-from registry.dead_letters.masking import HIDDEN, Mask, ShownHeader
-from registry.dead_letters.payloads import Opened
+from registry.dead_letters.masking import HIDDEN, Mask, MaskedHeader
+from registry.dead_letters.payloads import PlainPayload
 
 ORDER = {
     "id": 7,
@@ -17,9 +17,9 @@ ORDER = {
 MASKED = ("customer.email", "$.items[*].card", "X-User")
 
 
-def shown(body: Any, headers: Any = (), masked: Any = MASKED) -> masking.Shown:
+def shown(body: Any, headers: Any = (), masked: Any = MASKED) -> masking.MaskedPayload:
     raw = body if isinstance(body, bytes) else json.dumps(body).encode()
-    return masking.shown(Opened(raw, headers), masked)
+    return masking.mask_payload(PlainPayload(raw, headers), masked)
 
 
 def test_fields_and_headers_are_hidden_and_named() -> None:
@@ -30,7 +30,7 @@ def test_fields_and_headers_are_hidden_and_named() -> None:
         "items": [{"card": HIDDEN}, {"card": HIDDEN}],
     }
     assert found.hidden == ("body/customer/email", "body/items/0/card", "body/items/1/card", "headers/x-user")
-    assert found.headers == (ShownHeader("x-user", HIDDEN, True), ShownHeader("traceparent", "00-1"))
+    assert found.headers == (MaskedHeader("x-user", HIDDEN, True), MaskedHeader("traceparent", "00-1"))
 
 
 @pytest.mark.parametrize(
@@ -70,15 +70,15 @@ def test_no_header_leaks_what_it_holds_as_text(value: Any) -> None:
     assert [each.is_hidden for each in found.headers] == [True, False]
     assert "ann@example.com" not in str(found.headers)
     assert found.hidden == ("headers/x-original-body",)
-    assert "ann@example.com" not in str(Mask(MASKED).over_headers((("x-original-body", value),)))
-    assert shown({}, (("x-original-body", value),), masked=()).headers[0].value == masking.text(value)
+    assert "ann@example.com" not in str(Mask(MASKED).apply_to_headers((("x-original-body", value),)))
+    assert shown({}, (("x-original-body", value),), masked=()).headers[0].value == masking.format_header_value(value)
 
 
 def test_what_hides_nothing_shows_all() -> None:
-    assert shown(b"<a/>", masked=()) == masking.Shown("<a/>", "text")
-    assert shown(b"\xff\x00", masked=()) == masking.Shown("ff 00", "bytes")
+    assert shown(b"<a/>", masked=()) == masking.MaskedPayload("<a/>", "text")
+    assert shown(b"\xff\x00", masked=()) == masking.MaskedPayload("ff 00", "bytes")
     assert shown({"a": "\u202e"}, masked=()).body == '{\n  "a": "\u202e"\n}'
-    assert shown(b"", masked=MASKED) == masking.Shown("", "text")
+    assert shown(b"", masked=MASKED) == masking.MaskedPayload("", "text")
 
 
 def test_a_long_body_is_cut() -> None:
@@ -87,11 +87,11 @@ def test_a_long_body_is_cut() -> None:
 
 
 def test_each_hidden_value_is_found_by_its_path() -> None:
-    opened = Opened(
+    opened = PlainPayload(
         json.dumps({**ORDER, "a/b": {"~": {"secret": 1}}}).encode(), (("X-User", b"ann"), ("n", {"x": [1]}))
     )
-    found = masking.shown(opened, ("secret", *MASKED, "n"))
-    assert {path: masking.value_at(opened, path) for path in found.hidden} == {
+    found = masking.mask_payload(opened, ("secret", *MASKED, "n"))
+    assert {path: masking.get_value_at(opened, path) for path in found.hidden} == {
         "body/customer/email": "ann@example.com",
         "body/items/0/card": "4111",
         "body/items/1/card": "5500",
@@ -100,7 +100,7 @@ def test_each_hidden_value_is_found_by_its_path() -> None:
         "headers/n": '{"x": [1]}',
     }
     for nowhere in ("body/nowhere", "body/items/9/card", "body/items/x", "headers/none"):
-        assert masking.value_at(opened, nowhere) is None
+        assert masking.get_value_at(opened, nowhere) is None
 
 
 def test_a_mask_of_nothing_hides_nothing() -> None:

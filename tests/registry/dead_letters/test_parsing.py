@@ -3,7 +3,7 @@
 import pytest
 
 from registry.dead_letters import parsing
-from registry.dead_letters.brokers import Found
+from registry.dead_letters.brokers import BrokerMessage
 from registry.models import DeadLetterSource, Environment, Integration, Person
 from tests import letters
 
@@ -24,5 +24,5 @@ def test_a_message_is_known_by_what_its_consumers_know_it_by(
 ) -> None:
     at = letters.broker(Environment.objects.get(slug="production"), kind=kind)
     source: DeadLetterSource = letters.source(approved, at, by=ops, place="orders-dead")
-    found = Found("1", b'{"order": 1}', headers, message_id="broker-1")
-    assert parsing.message_id(source, found) == known_as
+    found = BrokerMessage("1", b'{"order": 1}', headers, message_id="broker-1")
+    assert parsing.get_message_id(source, found) == known_as

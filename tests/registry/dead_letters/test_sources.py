@@ -10,8 +10,8 @@ from django.apps import apps
 
 from registry.dead_letters import designs, guarantees, hiding, payloads, reading_modes, sources
 from registry.dead_letters.masking import HIDDEN
-from registry.dead_letters.redrives.plan import second_because
-from registry.dead_letters.redrives.route import Route, route_of
+from registry.dead_letters.redrives.plan import explain_second_person
+from registry.dead_letters.redrives.route import Route, load_route
 from registry.dead_letters.sources import Mode
 from registry.errors import Invalid, NotAllowed
 from registry.models import Broker, DeadLetterGroup, DeadLetterSource, Environment, Event, Integration, Person
@@ -137,10 +137,10 @@ def test_the_broker_decides_how_it_can_be_read_and_what_that_risks(
     approved: Integration, production: Environment, kind: str, place_kind: str, modes: tuple[str, ...], taken_in: str
 ) -> None:
     source = letters.source(approved, letters.broker(production, kind=kind), place_kind=place_kind)
-    assert reading_modes.modes(source) == modes
+    assert reading_modes.list_modes(source) == modes
     source.mode = modes[-1]
-    assert guarantees.taken_in(source).name == taken_in
-    assert reading_modes.risk(source, source.mode)
+    assert guarantees.get_collection_guarantee(source).name == taken_in
+    assert reading_modes.describe_risk(source, source.mode)
 
 
 def test_changes_are_kept_and_told_once(define: Define, cora: Person) -> None:
@@ -167,13 +167,13 @@ def test_what_is_hidden_from_now_on_is_taken_out_of_what_was_kept_in_clear(defin
     other = letters.letter(made, headers=[("tenant", "nl")], facts={"tenant": "nl"}, schema_problem="")
     said = '{"email": "ann@example.com"}'
     unchecked = letters.letter(made, schema_problem=None, message=said, error_class=said)
-    payloads.forget([unchecked.pk])
+    payloads.delete([unchecked.pk])
     elsewhere = letters.letter(define(place="other"), message=said)
     terms: Any = {"retention_days": 7, "max_redrives": 3, "unknown_policy": "", "returns_within_seconds": 60}
     sources.change(made, masked=["email"], searchable=["tenant"], by=cora, **terms)
     for each in (one, other, unchecked, elsewhere):
         each.refresh_from_db()
-    assert (one.facts, one.schema_problem, one.message) == ({"tenant": "nl"}, hiding.UNQUOTED, "")
+    assert (one.facts, one.schema_problem, one.message) == ({"tenant": "nl"}, hiding.REDACTED_SCHEMA_PROBLEM, "")
     assert (other.facts, other.schema_problem) == ({"tenant": "nl"}, "")
     # Without the payload, the masked values are unknown, so the whole text is hidden. Messages that weren't checked
     # have no schema problem.
@@ -195,7 +195,11 @@ def test_what_was_kept_under_a_mask_before_its_text_was_hidden_is_hidden_too(def
     import_module("registry.migrations.0035_hidden_in_text").hide(apps, None)
     for each in (masked, plain, unchecked):
         each.refresh_from_db()
-    assert (masked.message, masked.error_class, masked.schema_problem) == (HIDDEN, HIDDEN, hiding.UNQUOTED)
+    assert (masked.message, masked.error_class, masked.schema_problem) == (
+        HIDDEN,
+        HIDDEN,
+        hiding.REDACTED_SCHEMA_PROBLEM,
+    )
     assert DeadLetterGroup.objects.get(pk=masked.group_id).error_class == HIDDEN
     assert (plain.message, plain.error_class, plain.schema_problem) == (said, said, refused)
     assert (unchecked.message, unchecked.error_class, unchecked.schema_problem) == ("", "TimeoutError", None)
@@ -227,7 +231,7 @@ def test_what_is_uncertain_is_sent_again_only_where_the_design_says_it_does_no_h
         }
     )
     source = letters.source(approved, letters.broker(production))
-    assert guarantees.bears_repeating(Route(source, None, designed)) == harmless
+    assert guarantees.tolerates_duplicates(Route(source, None, designed)) == harmless
 
 
 def test_the_design_gives_the_grade_unless_its_owner_says_otherwise(define: Define) -> None:
@@ -261,27 +265,27 @@ def test_what_counts_is_the_design_served_where_the_source_lies(
     here, ahead = (DeadLetterSource.objects.with_related().get(pk=each.pk) for each in (here, ahead))
     assert (told(here), told(ahead)) == (("hold", "hold and ask"), ("resend", "once within window"))
     second = "the design does not state that processing a message twice is safe"
-    assert [second_because(route_of(each), 1, 0, by=ann) for each in (here, ahead)] == [second, ""]
-    served = [designs.served_design(each) for each in (here, ahead)]
+    assert [explain_second_person(load_route(each), 1, 0, by=ann) for each in (here, ahead)] == [second, ""]
+    served = [designs.get_served_design(each) for each in (here, ahead)]
     assert [each and each.contracts[0].idempotent for each in served] == [False, True]
     without_triggers(f"DELETE FROM registry_release WHERE environment_id = {production.pk}")
     assert told(here) == ("hold", "hold and ask")
-    assert designs.served_design(here) == designs.served_design(ahead)
+    assert designs.get_served_design(here) == designs.get_served_design(ahead)
 
 
 def told(source: DeadLetterSource) -> tuple[str, str]:
     """Return the policy for messages with an unknown result, and the delivery guarantee."""
-    route = route_of(source)
-    return guarantees.unknown_policy(route), guarantees.grade(route).name
+    route = load_route(source)
+    return guarantees.get_unknown_policy(route), guarantees.get_redrive_guarantee(route).name
 
 
 def test_the_design_proposes_what_is_not_defined(
     define: Define, approved: Integration, production: Environment, kafka: Broker
 ) -> None:
-    [proposal] = designs.proposals(approved, production)
-    assert proposal == designs.Proposal("orders.events", "orders.dlq", "Kafka main", kafka)
+    [proposal] = designs.propose_sources(approved, production)
+    assert proposal == designs.SourceProposal("orders.events", "orders.dlq", "Kafka main", kafka)
     define()
-    assert designs.proposals(approved, production) == []
+    assert designs.propose_sources(approved, production) == []
 
 
 def test_a_place_the_design_only_names_is_proposed_by_its_name_and_said_to_be_a_guess(
@@ -292,5 +296,5 @@ def test_a_place_the_design_only_names_is_proposed_by_its_name_and_said_to_be_a_
     topic = record.topics[0].model_copy(update={"dead_letter": None})
     named = [topic, topic.model_copy(update={"name": "orders.events-dlt"}), topic.model_copy(update={"name": "other"})]
     vars(approved.in_force)["record"] = record.model_copy(update={"topics": tuple(named)})
-    [guess] = designs.proposals(approved, production)
-    assert guess == designs.Proposal("orders.events", "orders.events-dlt", "Kafka main", kafka, is_guess=True)
+    [guess] = designs.propose_sources(approved, production)
+    assert guess == designs.SourceProposal("orders.events", "orders.events-dlt", "Kafka main", kafka, is_guess=True)

@@ -52,7 +52,7 @@ def test_the_registry_goes_on_working(approved: Integration, ann: Person) -> Non
     made = integrations.create(name="Another", slug="another", document=landscape.document(), by=ann)
     assert Integration.objects.get(slug="another") == made
     assert (Event.objects.count(), events.verify().faults) == (before + 1, [])
-    assert [restore_detection.look(), restore_detection.look()] == [False, False]
+    assert [restore_detection.pause_if_restored(), restore_detection.pause_if_restored()] == [False, False]
 
 
 def test_a_superuser_or_the_owner_is_no_such_role(as_owner: None) -> None:

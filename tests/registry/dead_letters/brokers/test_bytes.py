@@ -6,7 +6,7 @@ from typing import Any
 import pytest
 
 from registry.dead_letters import brokers, collecting
-from registry.dead_letters.brokers import Broker, Found, Place, connect
+from registry.dead_letters.brokers import Broker, BrokerMessage, Place, connect
 from registry.models import DeadLetter, Environment, Integration, Person
 from tests import letters
 from tests.registry.dead_letters.brokers import servers
@@ -49,7 +49,7 @@ def messages() -> list[Message]:
     return [(f"{number:04}".encode().ljust(size, b"x"), (), None, "") for number, size in enumerate(SIZES)]
 
 
-def bodies(found: list[Found]) -> list[bytes]:
+def bodies(found: list[BrokerMessage]) -> list[bytes]:
     return [each.body for each in found]
 
 
@@ -62,21 +62,21 @@ def test_looks_bring_all_messages_and_never_more_than_goes_over_the_brim(
     world: World, place: Place, broker: Broker
 ) -> None:
     world.put(place, *messages())
-    found, cursor, looks = list[Found](), "", 0
-    while (looked := broker.look(cursor, 500)).messages:
+    found, cursor, looks = list[BrokerMessage](), "", 0
+    while (looked := broker.peek(cursor, 500)).messages:
         assert size(looked.messages[:-1]) < MAX_SIZE
         found, cursor, looks = [*found, *looked.messages], looked.cursor, looks + 1
         # This tells the reader that there are more messages.
         assert size(looked.messages) >= MAX_SIZE or len(found) == len(SIZES)
     assert bodies(found) == [body for body, *_ in messages()]
     assert looks > sum(SIZES) // (5 * MAX_SIZE)
-    assert len(broker.look("", 7).messages) == 7
+    assert len(broker.peek("", 7).messages) == 7
 
 
 @pytest.mark.parametrize("world", ["sqs"], indirect=True)
 def test_batches_bring_all_messages_and_little_more_than_the_brim(world: World, place: Place, broker: Broker) -> None:
     world.put(place, *messages())
-    found, batches = list[Found](), 0
+    found, batches = list[BrokerMessage](), 0
     while True:
         with broker.take(500) as taken:
             if not taken.messages:
@@ -85,7 +85,7 @@ def test_batches_bring_all_messages_and_little_more_than_the_brim(world: World, 
             assert size(taken.messages[:-10]) < MAX_SIZE
             assert not taken.is_all
             found, batches = [*found, *taken.messages], batches + 1
-            taken.settle()
+            taken.acknowledge()
     assert sorted(bodies(found)) == sorted(body for body, *_ in messages())
     assert batches > 2
 
@@ -98,7 +98,7 @@ def test_redis_is_asked_for_little_more_than_is_kept(
     monkeypatch.setattr("registry.dead_letters.brokers.redis_streams.MAX_BYTES", most)
     world.put(place, *[(b"x" * 100_000, (), None, "")] * 40)
     before: Any = world.client.info("stats")
-    assert len(broker.look("", 500).messages) == 4
+    assert len(broker.peek("", 500).messages) == 4
     after: Any = world.client.info("stats")
     assert after["total_net_output_bytes"] - before["total_net_output_bytes"] < 2 * most
 

@@ -13,21 +13,21 @@ from registry.dead_letters.brokers import (
     BROKERS,
     Broker,
     BrokerError,
-    Busy,
-    Found,
+    BrokerMessage,
     Headers,
     Mode,
     NoSuchPlace,
-    NotPossible,
-    Outgoing,
+    OutgoingMessage,
     Place,
-    Sent,
+    QueueBusy,
+    SendStatus,
     Unreachable,
+    UnsupportedOperation,
     Value,
     connect,
     kafka,
     rabbitmq,
-    text_of,
+    to_text,
 )
 from tests.registry.dead_letters.brokers import servers
 from tests.registry.dead_letters.brokers.worlds import (
@@ -122,7 +122,7 @@ def letters(count: int) -> list[Message]:
     return [(f"body {n}".encode(), (("reason", f"no {n}"),), None, f"id-{n}") for n in range(count)]
 
 
-def bodies(messages: tuple[Found, ...] | list[Found]) -> list[bytes]:
+def bodies(messages: tuple[BrokerMessage, ...] | list[BrokerMessage]) -> list[bytes]:
     return [each.body for each in messages]
 
 
@@ -180,7 +180,7 @@ def test_a_log_tells_how_old_its_oldest_message_is(world: World, place: Place, o
 def test_a_message_with_nothing_but_a_body_is_found(world: World, place: Place, opened: list[Broker]) -> None:
     world.put_bare(place, b"bare")
     broker = at(world, place, opened)
-    [found] = broker.look("", 5).messages if world.is_log else taken_from(broker)
+    [found] = broker.peek("", 5).messages if world.is_log else taken_from(broker)
     assert found.body == b"bare"
 
 
@@ -191,10 +191,10 @@ def test_a_hundred_looks_at_a_thousand_messages_change_nothing(
     world.put(place, *letters(1_000))
     before = world.state(place)
     broker = at(world, place, opened)
-    assert bodies(broker.look("", 2_000).messages) == [f"body {n}".encode() for n in range(1_000)]
+    assert bodies(broker.peek("", 2_000).messages) == [f"body {n}".encode() for n in range(1_000)]
     cursor, looked = "", list[bytes]()
     for _ in range(100):
-        found = broker.look(cursor, world.stride)
+        found = broker.peek(cursor, world.stride)
         looked += bodies(found.messages)
         cursor = found.cursor if len(looked) % 1_000 else ""
     assert looked == [f"body {n}".encode() for n in range(1_000)] * (world.stride // 10)
@@ -204,27 +204,27 @@ def test_a_hundred_looks_at_a_thousand_messages_change_nothing(
 @logs
 def test_looking_goes_on_where_it_ended(world: World, place: Place, opened: list[Broker]) -> None:
     world.put(place, *letters(5))
-    first = at(world, place, opened).look("", 3)
-    again = at(world, place, opened).look(first.cursor, 10)
-    end = at(world, place, opened).look(again.cursor, 10)
+    first = at(world, place, opened).peek("", 3)
+    again = at(world, place, opened).peek(first.cursor, 10)
+    end = at(world, place, opened).peek(again.cursor, 10)
     assert bodies([*first.messages, *again.messages]) == [f"body {n}".encode() for n in range(5)]
     assert (end.messages, end.cursor) == ((), again.cursor)
-    assert not (again.made_anew or again.skipped or end.made_anew or end.skipped)
+    assert not (again.is_recreated or again.skipped or end.is_recreated or end.skipped)
     world.put(place, (b"later", (), None, ""))
-    assert bodies(at(world, place, opened).look(end.cursor, 10).messages) == [b"later"]
-    assert len({each.identity(Mode.CURSOR) for each in (*first.messages, *again.messages)}) == 5
+    assert bodies(at(world, place, opened).peek(end.cursor, 10).messages) == [b"later"]
+    assert len({each.identify(Mode.CURSOR) for each in (*first.messages, *again.messages)}) == 5
 
 
 @pytest.mark.parametrize("world", ["redis-streams", "nats"], indirect=True)
 def test_what_the_source_dropped_unseen_is_told(world: World, place: Place, opened: list[Broker]) -> None:
     world.put(place, *letters(6))
     broker = at(world, place, opened)
-    seen = broker.look("", 2)
+    seen = broker.peek("", 2)
     assert not seen.skipped
     world.drop_first(place, 1)
-    assert not broker.look(seen.cursor, 2).skipped
+    assert not broker.peek(seen.cursor, 2).skipped
     world.drop_first(place, 3)
-    late = broker.look(seen.cursor, 10)
+    late = broker.peek(seen.cursor, 10)
     assert (late.skipped, bodies(late.messages)) == (True, [b"body 4", b"body 5"])
 
 
@@ -233,12 +233,12 @@ def test_what_retention_dropped_unseen_is_told(world: World, opened: list[Broker
     place = world.small()
     world.put(place, *letters(6))
     broker = at(world, place, opened)
-    seen = broker.look("", 2)
-    assert not broker.look(seen.cursor, 2).skipped
+    seen = broker.peek("", 2)
+    assert not broker.peek(seen.cursor, 2).skipped
     world.overflow(place)
-    late = broker.look(seen.cursor, 1)
-    assert (late.skipped, len(late.messages), late.made_anew) == (True, 1, False)
-    assert not broker.look(late.cursor, 1).skipped
+    late = broker.peek(seen.cursor, 1)
+    assert (late.skipped, len(late.messages), late.is_recreated) == (True, 1, False)
+    assert not broker.peek(late.cursor, 1).skipped
 
 
 @pytest.mark.parametrize("lie", [1, 5, 12])
@@ -246,15 +246,15 @@ def test_what_retention_dropped_unseen_is_told(world: World, opened: list[Broker
 def test_a_log_made_anew_is_told_from_the_one_before(world: World, opened: list[Broker], lie: int) -> None:
     place = world.numbered()
     world.put(place, *letters(5))
-    seen = at(world, place, opened).look("", 10)
+    seen = at(world, place, opened).peek("", 10)
     assert len(seen.messages) == 5
     again = world.made_anew(place)
     world.put(again, *[(f"other {n}".encode(), (), None, "") for n in range(lie)])
     broker = at(world, again, opened)
-    looked = broker.look(seen.cursor, 10)
-    assert (looked.messages, looked.made_anew) == ((), True)
-    begun = broker.look("", 20)
-    assert (len(begun.messages), begun.made_anew, begun.skipped) == (lie, False, False)
+    looked = broker.peek(seen.cursor, 10)
+    assert (looked.messages, looked.is_recreated) == ((), True)
+    begun = broker.peek("", 20)
+    assert (len(begun.messages), begun.is_recreated, begun.skipped) == (lie, False, False)
 
 
 @logs
@@ -262,16 +262,16 @@ def test_a_cursor_that_knows_places_alone_is_still_read(world: World, opened: li
     place = world.numbered()
     world.put(place, *letters(5))
     broker = at(world, place, opened)
-    seen = broker.look("", 10)
+    seen = broker.peek("", 10)
     old = world.of_old(seen.cursor)
     assert old != seen.cursor
-    looked = broker.look(old, 10)
-    assert (looked.messages, looked.cursor, looked.made_anew, looked.skipped) == ((), seen.cursor, False, False)
+    looked = broker.peek(old, 10)
+    assert (looked.messages, looked.cursor, looked.is_recreated, looked.skipped) == ((), seen.cursor, False, False)
     world.put(place, (b"later", (), None, ""))
-    assert bodies(broker.look(old, 10).messages) == [b"later"]
+    assert bodies(broker.peek(old, 10).messages) == [b"later"]
     again = world.made_anew(place)
     world.put(again, *letters(1))
-    assert at(world, again, opened).look(old, 10).made_anew
+    assert at(world, again, opened).peek(old, 10).is_recreated
 
 
 @pytest.mark.parametrize("world", BOUNDED, indirect=True)
@@ -283,22 +283,22 @@ def test_what_is_more_than_one_batch_may_bring_comes_in_several(
     """
     broker = at(world, place, opened)
     monkeypatch.setattr(f"{type(broker).__module__}.MAX_BYTES", 1_000)
-    monkeypatch.setattr(rabbitmq, "HANDFUL", 10)
+    monkeypatch.setattr(rabbitmq, "MAX_IN_TRANSIT", 10)
     sizes = [2_000, *[100] * 25, 2_000, 3_000, 50, 50]
     world.put(place, *[(f"{n:03}".encode().ljust(size, b"x"), (), None, f"id-{n}") for n, size in enumerate(sizes)])
-    batches: list[list[Found]] = []
+    batches: list[list[BrokerMessage]] = []
     cursor = ""
     while not batches or batches[-1]:
         if world.is_log:
-            looked = broker.look(cursor, 500)
-            assert not (looked.made_anew or looked.skipped)
+            looked = broker.peek(cursor, 500)
+            assert not (looked.is_recreated or looked.skipped)
             cursor = looked.cursor
             batches.append([*looked.messages])
         else:
             with broker.take(500) as taken:
                 batches.append([*taken.messages])
                 assert not taken.is_all or sum(map(len, batches)) == len(sizes), "there is more"
-                taken.settle()
+                taken.acknowledge()
     assert [len(each) for each in batches] == ([1, 10, 10, 6, 1, 2, 0] if world.is_log else [10, 1, 10, 9, 0])
     assert [int(each.body[:3]) for batch in batches for each in batch] == [*range(len(sizes))]
 
@@ -308,13 +308,13 @@ def test_what_a_batch_has_no_room_for_is_handed_to_nobody(
     world: World, place: Place, opened: list[Broker], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(rabbitmq, "MAX_BYTES", 1_000)
-    monkeypatch.setattr(rabbitmq, "HANDFUL", 10)
+    monkeypatch.setattr(rabbitmq, "MAX_IN_TRANSIT", 10)
     world.put(place, *[(b"x" * 250, (), None, f"id-{n}") for n in range(60)])
     broker = at(world, place, opened)
     for count, left in ((10, 50), (4, 46)):
         with broker.take(500) as taken:
             assert (len(taken.messages), world.state(place)) == (count, left)
-            taken.settle()
+            taken.acknowledge()
     assert world.handed_out(place) == {(False, 0)}
 
 
@@ -322,7 +322,7 @@ def test_what_a_batch_has_no_room_for_is_handed_to_nobody(
 def test_nothing_is_taken_from_a_log(world: World, place: Place, opened: list[Broker]) -> None:
     broker = at(world, place, opened)
     assert Mode.CONSUME not in broker.modes
-    with pytest.raises(NotPossible):
+    with pytest.raises(UnsupportedOperation):
         broker.take(1)
 
 
@@ -330,8 +330,8 @@ def test_nothing_is_taken_from_a_log(world: World, place: Place, opened: list[Br
 def test_nobody_looks_into_a_queue(world: World, place: Place, opened: list[Broker]) -> None:
     broker = at(world, place, opened)
     assert Mode.CURSOR not in broker.modes
-    with pytest.raises(NotPossible):
-        broker.look("", 1)
+    with pytest.raises(UnsupportedOperation):
+        broker.peek("", 1)
 
 
 @queues
@@ -341,13 +341,13 @@ def test_what_is_taken_is_ours_alone_and_gone_once_settled(world: World, place: 
     with broker.take(12) as taken:
         ours = list(taken.messages)
         if world.broker == "rabbitmq":
-            with pytest.raises(Busy), other.take(20):
+            with pytest.raises(QueueBusy), other.take(20):
                 pytest.fail("Two read one queue.")
         else:
             with other.take(20) as rest:
                 assert len(ours) + len(rest.messages) == 15
                 assert not set(bodies(ours)) & set(bodies(list(rest.messages)))
-        taken.settle()
+        taken.acknowledge()
     eventually(lambda: broker.depth().messages == 3)
     with other.take(20) as left:
         assert len(left.messages) == 3
@@ -385,7 +385,7 @@ def test_a_message_given_back_is_the_same_and_another_death_of_its_id_is_not(
     for _ in range(2):
         eventually(lambda: broker.depth().messages == 2)
         with broker.take(2) as taken:
-            seen.append({each.identity(Mode.CONSUME) for each in taken.messages})
+            seen.append({each.identify(Mode.CONSUME) for each in taken.messages})
     assert seen[0] == seen[1]
     assert len(seen[0]) == 2
 
@@ -394,17 +394,17 @@ def test_a_message_given_back_is_the_same_and_another_death_of_its_id_is_not(
 def test_taking_from_nothing_takes_nothing(world: World, place: Place, opened: list[Broker]) -> None:
     with at(world, place, opened).take(5) as taken:
         assert list(taken.messages) == []
-        taken.settle()
+        taken.acknowledge()
 
 
 @everywhere
 def test_what_is_sent_arrives_as_it_was(world: World, place: Place, opened: list[Broker]) -> None:
     body = HOSTILE if world.carries_bytes else "schön ✓".encode()
-    sent = Outgoing(body, (("traceparent", "00-1"), ("attempt", "2")), b"order-7", "id-7")
+    sent = OutgoingMessage(body, (("traceparent", "00-1"), ("attempt", "2")), b"order-7", "id-7")
     broker = at(world, place, opened)
-    assert broker.send(sent).sent == Sent.CONFIRMED
-    [found] = broker.look("", 5).messages if world.is_log else taken_from(broker)
-    headers = {name: text_of(value) for name, value in found.headers}
+    assert broker.send(sent).sent == SendStatus.CONFIRMED
+    [found] = broker.peek("", 5).messages if world.is_log else taken_from(broker)
+    headers = {name: to_text(value) for name, value in found.headers}
     assert (found.body, headers["traceparent"], headers["attempt"]) == (body, "00-1", "2")
     # SQS assigns a new ID each time a message is sent, so consumers identify it by a header.
     assert (found.message_id if world.keeps_ids else headers["message-id"]) == "id-7"
@@ -412,9 +412,9 @@ def test_what_is_sent_arrives_as_it_was(world: World, place: Place, opened: list
         assert found.key == b"order-7"
 
 
-def taken_from(broker: Broker) -> list[Found]:
+def taken_from(broker: Broker) -> list[BrokerMessage]:
     with broker.take(5) as taken:
-        taken.settle()
+        taken.acknowledge()
         return list(taken.messages)
 
 
@@ -422,10 +422,10 @@ def taken_from(broker: Broker) -> list[Found]:
 def test_what_was_found_can_be_sent_as_it_was_found(world: World, place: Place, opened: list[Broker]) -> None:
     world.put(place, (b"again", (("reason", "no 1"),), None, "id-1"))
     broker, topic = at(world, place, opened), at(world, world.place(), opened)
-    [found] = broker.look("", 5).messages if world.is_log else taken_from(broker)
-    sent = topic.send(Outgoing(found.body, found.headers, found.key, found.message_id))
-    assert (sent.sent, sent.why) == (Sent.CONFIRMED, "")
-    [again] = topic.look("", 5).messages if world.is_log else taken_from(topic)
+    [found] = broker.peek("", 5).messages if world.is_log else taken_from(broker)
+    sent = topic.send(OutgoingMessage(found.body, found.headers, found.key, found.message_id))
+    assert (sent.sent, sent.why) == (SendStatus.CONFIRMED, "")
+    [again] = topic.peek("", 5).messages if world.is_log else taken_from(topic)
     assert (again.body, dict(again.headers)["reason"]) == (b"again", dict(found.headers)["reason"])
 
 
@@ -436,8 +436,8 @@ def test_what_cannot_be_carried_is_unfit_in_words_and_holds_up_no_other(
     broker = at(world, place, opened)
     for unfit in world.cannot_carry:
         outcome = broker.send(unfit)
-        assert (outcome.sent, len(outcome.why) > 20) == (Sent.UNFIT, True), (unfit.headers, outcome)
-        assert broker.send(Outgoing(b"fit")).sent == Sent.CONFIRMED
+        assert (outcome.sent, len(outcome.why) > 20) == (SendStatus.UNFIT, True), (unfit.headers, outcome)
+        assert broker.send(OutgoingMessage(b"fit")).sent == SendStatus.CONFIRMED
     eventually(lambda: broker.depth(reads=True).messages == len(world.cannot_carry))
 
 
@@ -445,8 +445,8 @@ def test_what_cannot_be_carried_is_unfit_in_words_and_holds_up_no_other(
 def test_whatever_headers_hold_is_carried_or_unfit(world: World, place: Place, opened: list[Broker]) -> None:
     broker = at(world, place, opened)
     for name, value in HEADERS:
-        outcome = broker.send(Outgoing(b"{}", ((name, value),)))
-        assert outcome.sent in (Sent.CONFIRMED, Sent.UNFIT), (name, value, outcome)
+        outcome = broker.send(OutgoingMessage(b"{}", ((name, value),)))
+        assert outcome.sent in (SendStatus.CONFIRMED, SendStatus.UNFIT), (name, value, outcome)
 
 
 @pytest.mark.parametrize("world", ["nats"], indirect=True)
@@ -456,17 +456,17 @@ def test_what_nats_takes_for_a_copy_is_confirmed_only_if_it_is_one(
     broker = at(world, place, opened)
     ours = ("x-registry-root", "1")
     first, again, other = (
-        Outgoing(b"{}", (("x-registry-attempt", attempt), root), None, "id-1")
+        OutgoingMessage(b"{}", (("x-registry-attempt", attempt), root), None, "id-1")
         for attempt, root in (("1", ours), ("2", ours), ("3", ("x-registry-root", "2")))
     )
-    assert [broker.send(each).sent for each in (first, again)] == [Sent.CONFIRMED] * 2
+    assert [broker.send(each).sent for each in (first, again)] == [SendStatus.CONFIRMED] * 2
     assert broker.depth().messages == 1
     outcome = broker.send(other)
-    assert (outcome.sent, broker.depth().messages) == (Sent.REFUSED, 1)
+    assert (outcome.sent, broker.depth().messages) == (SendStatus.REFUSED, 1)
     assert "discarded it as a duplicate" in outcome.why
     # Wait for the end of the deduplication window of the test streams.
     time.sleep(2.2)
-    assert (broker.send(other).sent, broker.depth().messages) == (Sent.CONFIRMED, 2)
+    assert (broker.send(other).sent, broker.depth().messages) == (SendStatus.CONFIRMED, 2)
 
 
 @pytest.mark.parametrize("world", ["sqs"], indirect=True)
@@ -474,7 +474,10 @@ def test_a_fifo_queue_leaves_out_only_other_sendings_of_the_same_letter(world: S
     place = world.fifo()
     broker = at(world, place, opened)
     for letter in ("1", "1", "2"):
-        assert broker.send(Outgoing(b"{}", (), b"order-1", "id-1", once=letter)).sent == Sent.CONFIRMED
+        assert (
+            broker.send(OutgoingMessage(b"{}", (), b"order-1", "id-1", deduplication_id=letter)).sent
+            == SendStatus.CONFIRMED
+        )
     assert broker.depth().messages == 2
 
 
@@ -484,7 +487,10 @@ def test_a_group_orders_messages_in_a_fifo_queue_alone_and_goes_along_in_both(
 ) -> None:
     for place, is_ordered in ((world.fifo(), True), (world.place(), False)):
         broker = at(world, place, opened)
-        assert broker.send(Outgoing(b"{}", (), b"tenant-1", "id-1", once="1")).sent == Sent.CONFIRMED
+        assert (
+            broker.send(OutgoingMessage(b"{}", (), b"tenant-1", "id-1", deduplication_id="1")).sent
+            == SendStatus.CONFIRMED
+        )
         with broker.take(1) as taken:
             [found] = taken.messages
             assert (found.key, found.is_ordered) == (b"tenant-1", is_ordered)
@@ -497,10 +503,12 @@ def test_a_header_that_kafkas_client_cannot_read_holds_up_no_other(
     world.put_unreadable(place)
     world.put(place, (b"after", (), b"", "id-2"))
     broker = at(world, place, opened)
-    found = {each.body: each for each in broker.look("", 5).messages}
+    found = {each.body: each for each in broker.peek("", 5).messages}
     assert sorted(found) == [b"after", b"{}"]
     assert found[b"{}"].headers == (("kafka:headers", "A header name is not UTF-8."),)
-    assert broker.send(Outgoing(b"{}", found[b"{}"].headers)).sent == Sent.UNFIT, "it would go without them"
+    assert broker.send(OutgoingMessage(b"{}", found[b"{}"].headers)).sent == SendStatus.UNFIT, (
+        "it would go without them"
+    )
 
 
 @pytest.mark.parametrize("world", ["kafka"], indirect=True)
@@ -510,7 +518,7 @@ def test_a_moment_that_no_calendar_has_holds_up_no_other(world: KafkaWorld, plac
     for each in moments:
         world.put_at(place, b"{}", each)
     broker = at(world, place, opened)
-    found = [each.placed_at and each.placed_at.year for each in broker.look("", 9).messages]
+    found = [each.placed_at and each.placed_at.year for each in broker.peek("", 9).messages]
     assert found == [None, None, None, 9999, 2026]
     assert broker.depth(reads=True).messages == len(moments)
 
@@ -523,8 +531,8 @@ def test_a_letter_goes_where_javas_producers_send_its_key(
     hashes = {"21": -973932308, "foobar": -790332482, "a-little-bit-long-string": -985981536, "abc": 479470107}
     broker = at(world, place, opened)
     for key in hashes:
-        assert broker.send(Outgoing(b"{}", (), key.encode())).sent == Sent.CONFIRMED
-    lie = {(each.key or b"").decode(): int(each.partition) for each in broker.look("", 9).messages}
+        assert broker.send(OutgoingMessage(b"{}", (), key.encode())).sent == SendStatus.CONFIRMED
+    lie = {(each.key or b"").decode(): int(each.partition) for each in broker.peek("", 9).messages}
     assert lie == {key: (each & 0x7FFFFFFF) % 4 for key, each in hashes.items()}
 
 
@@ -538,21 +546,21 @@ def test_what_kafka_holds_as_nothing_is_sent_as_nothing_and_never_made_so(
     broker, topic = at(world, place, opened), world.place()
     target = at(world, topic, opened)
     # Messages without a key can be in any partition, so their order is undefined.
-    empty, deleted = sorted(broker.look("", 5).messages, key=lambda each: len(each.headers))
+    empty, deleted = sorted(broker.peek("", 5).messages, key=lambda each: len(each.headers))
     marked = deleted.headers
-    assert (deleted.body, empty.body, marked, empty.headers) == (b"", b"", (*told, kafka.NOTHING), told)
+    assert (deleted.body, empty.body, marked, empty.headers) == (b"", b"", (*told, kafka.TOMBSTONE), told)
     sent = [
-        Outgoing(b"", (*marked, ("x-registry-no", "1"))),
-        Outgoing(b"", empty.headers),
-        Outgoing(b"edited", marked),
-        Outgoing(b"", ((kafka.NOTHING[0], "of another"),)),
+        OutgoingMessage(b"", (*marked, ("x-registry-no", "1"))),
+        OutgoingMessage(b"", empty.headers),
+        OutgoingMessage(b"edited", marked),
+        OutgoingMessage(b"", ((kafka.TOMBSTONE[0], "of another"),)),
     ]
-    assert [target.send(each).sent for each in sent] == [Sent.CONFIRMED] * 4
+    assert [target.send(each).sent for each in sent] == [SendStatus.CONFIRMED] * 4
     arrived = [
         (None, [*told, ("x-registry-no", b"1")]),
         (b"", [*told]),
         (b"edited", [*told]),
-        (b"", [(kafka.NOTHING[0], b"of another")]),
+        (b"", [(kafka.TOMBSTONE[0], b"of another")]),
     ]
     assert sorted(world.values(topic), key=repr) == sorted(arrived, key=repr)
 
@@ -606,12 +614,12 @@ def test_what_rabbitmqs_client_cannot_read_of_a_message_holds_up_no_other(
     world.put_raw(place, b"{}", written, route)
     world.put(place, *letters(1))
     broker = at(world, place, opened)
-    before, found, after = broker.look("", 5).messages if world.is_log else taken_from(broker)
+    before, found, after = broker.peek("", 5).messages if world.is_log else taken_from(broker)
     assert (before.body, found.body, after.body) == (b"body 0", b"{}", b"body 0")
     headers = [each for each in found.headers if not each[0].startswith(("x-stream", "x-delivery"))]
     assert sorted(headers) == told
-    outcome = broker.send(Outgoing(found.body, found.headers)).sent
-    assert outcome == (Sent.CONFIRMED if what == "route" else Sent.UNFIT), "it would be another"
+    outcome = broker.send(OutgoingMessage(found.body, found.headers)).sent
+    assert outcome == (SendStatus.CONFIRMED if what == "route" else SendStatus.UNFIT), "it would be another"
 
 
 @pytest.mark.parametrize("world", ["rabbitmq-quorum", "rabbitmq-classic", "rabbitmq-stream"], indirect=True)
@@ -622,7 +630,7 @@ def test_when_a_message_of_rabbitmq_was_sent_is_read_where_it_says_so(
     for each in moments:
         world.put_raw(place, b"{}", properties(TIMESTAMP, pack(">Q", each)))
     broker = at(world, place, opened)
-    looked = broker.look("", 5) if world.is_log else None
+    looked = broker.peek("", 5) if world.is_log else None
     found = looked.messages if looked else taken_from(broker)
     assert [each.placed_at and each.placed_at.isoformat() for each in found] == [
         "2026-09-21T14:13:20+00:00",
@@ -631,8 +639,8 @@ def test_when_a_message_of_rabbitmq_was_sent_is_read_where_it_says_so(
     ]
     if looked:
         old = f"0 {replace(found[0], placed_at=None).trace}"
-        assert bodies(broker.look(old, 5).messages) == [b"{}"] * 4, "a cursor from before is still one of this stream"
-        assert broker.look("", 1).cursor == old
+        assert bodies(broker.peek(old, 5).messages) == [b"{}"] * 4, "a cursor from before is still one of this stream"
+        assert broker.peek("", 1).cursor == old
 
 
 @pytest.mark.parametrize("world", ["redis-streams"], indirect=True)
@@ -641,15 +649,15 @@ def test_a_body_that_is_to_become_fields_is_unfit_where_it_has_none(
 ) -> None:
     broker = at(world, replace(place, kind="*"), opened)
     for body in (b"no JSON", b"[1]", b"{}", HOSTILE):
-        assert broker.send(Outgoing(body)).sent == Sent.UNFIT
-    assert broker.send(Outgoing(b'{"order": 1}')).sent == Sent.CONFIRMED
+        assert broker.send(OutgoingMessage(body)).sent == SendStatus.UNFIT
+    assert broker.send(OutgoingMessage(b'{"order": 1}')).sent == SendStatus.CONFIRMED
 
 
 def test_what_sqs_fails_at_is_not_known() -> None:
     with servers.failing(503) as url, pytest.raises(BrokerError):
         connect("sqs", Place(url, "orders"))
     with servers.failing(503, after=1) as url:
-        assert connect("sqs", Place(url, "orders")).send(Outgoing(b"{}")).sent == Sent.UNKNOWN
+        assert connect("sqs", Place(url, "orders")).send(OutgoingMessage(b"{}")).sent == SendStatus.UNKNOWN
 
 
 @pytest.mark.parametrize("world", ["sqs"], indirect=True)
@@ -675,8 +683,8 @@ def test_an_attribute_is_sent_again_as_of_the_type_it_was(world: SqsWorld, place
     world.client.send_message(QueueUrl=world.queue(place), MessageBody="{}", MessageAttributes=given)
     broker, topic = at(world, place, opened), world.place()
     [found] = taken_from(broker)
-    sent = Outgoing(found.body, (*failure_headers.stripped(found.headers, "sqs"), ("x-registry-no", "1")))
-    assert at(world, topic, opened).send(sent).sent == Sent.CONFIRMED
+    sent = OutgoingMessage(found.body, (*failure_headers.strip(found.headers, "sqs"), ("x-registry-no", "1")))
+    assert at(world, topic, opened).send(sent).sent == SendStatus.CONFIRMED
     [again] = world.received(topic)
     given["x-registry-no"] = {"DataType": "String", "StringValue": "1"}
     assert again["MessageAttributes"] == given
@@ -684,13 +692,13 @@ def test_an_attribute_is_sent_again_as_of_the_type_it_was(world: SqsWorld, place
 
 @everywhere
 def test_what_no_place_takes_is_refused_not_confirmed(world: World, opened: list[Broker]) -> None:
-    message = Outgoing(b"lost", (), None, "id")
+    message = OutgoingMessage(b"lost", (), None, "id")
     try:
         broker = at(world, world.nowhere(), opened)
         outcome = broker.send(message)
     except NoSuchPlace:
         return
-    assert outcome.sent == Sent.REFUSED
+    assert outcome.sent == SendStatus.REFUSED
     assert outcome.why
 
 

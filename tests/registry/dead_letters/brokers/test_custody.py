@@ -81,11 +81,11 @@ def die(source: DeadLetterSource, after: str, *, then: Callable[[], None] = lamb
     assert reader is not None
     with suppress(BrokerError), connections.open(source.broker, source.place, source.place_kind) as broker:
         held: Any = broker
-        with broker.take(collecting.BATCH, once_alone=lambda: message_store.expect(reader)) as taken:
+        with broker.take(collecting.BATCH, on_exclusive=lambda: message_store.expect_redelivery(reader)) as taken:
             if after != "taken":
-                message_store.keep(reader, taken.messages)
+                message_store.store(reader, taken.messages)
             if after == "settled":
-                taken.settle()
+                taken.acknowledge()
             then()
             if after != "given back":
                 held.connection.sock.shutdown(socket.SHUT_RDWR)
@@ -101,7 +101,7 @@ def harvested(source: DeadLetterSource) -> int:
             break
         DeadLetterSource.objects.filter(pk=source.pk).update(lease_until=None)
     assert source.trouble == ""
-    assert ledger.imbalance() == 0
+    assert ledger.count_imbalance() == 0
     return DeadLetter.objects.filter(source=source).count()
 
 
@@ -119,7 +119,7 @@ def test_letters_are_taken_out_once_they_are_safe(quorum: QuorumWorld, custody: 
     assert harvested(source) == 701
     eventually(lambda: quorum.state(place) == 0)
     letter = DeadLetter.objects.get(wire_id="id-7")
-    assert payloads.opened(letter) == payloads.Opened(b"7", (("n", 7),))
+    assert payloads.decrypt(letter) == payloads.PlainPayload(b"7", (("n", 7),))
     assert is_settled(quorum, place, source)
 
 
@@ -189,7 +189,7 @@ def test_twins_are_known_again_by_the_company_they_keep(
         DeadLetterSource.objects.filter(pk=source.pk).update(lease_until=None)
         reader = leases.claim(source.pk)
         assert reader is not None
-        message_store.expect(reader)
+        message_store.expect_redelivery(reader)
     monkeypatch.setattr(collecting, "BATCH", batch)
     assert harvested(source) == 10
     eventually(lambda: quorum.state(place) == 0)
@@ -281,7 +281,7 @@ def test_a_reader_that_lost_its_lease_gives_back_what_it_holds(quorum: QuorumWor
         connections.open(source.broker, source.place, source.place_kind) as broker,
         broker.take(10) as taken,
     ):
-        message_store.keep(reader, taken.messages)
+        message_store.store(reader, taken.messages)
     assert harvested(source) == 1
 
 
@@ -293,7 +293,7 @@ def test_what_rabbitmq_says_of_a_death_is_kept_whole(quorum: QuorumWorld, custod
         channel.basic_publish("", f"{place.name}.before", b"late", pika.BasicProperties(message_id="id-1"))
     eventually(lambda: quorum.state(place) == 1)
     assert harvested(source) == 1
-    headers: dict[str, Any] = dict(payloads.opened(DeadLetter.objects.get()).headers)
+    headers: dict[str, Any] = dict(payloads.decrypt(DeadLetter.objects.get()).headers)
     [death] = headers["x-death"]
     assert (death["reason"], death["queue"], death["count"]) == ("expired", f"{place.name}.before", 1)
     assert abs((timezone.now() - death["time"]).total_seconds()) < 600
@@ -322,9 +322,9 @@ def test_what_cannot_be_read_of_a_message_is_kept_as_the_bytes_it_was(quorum: Qu
     quorum.put(place, TWIN)
     assert harvested(source) == 3
     eventually(lambda: quorum.state(place) == 0)
-    poison = payloads.opened(DeadLetter.objects.get(size=len(b"poison")))
+    poison = payloads.decrypt(DeadLetter.objects.get(size=len(b"poison")))
     told = (("amqp:correlation_id", b"\xff"), ("amqp:unread", "amqp:correlation_id"))
-    assert poison == payloads.Opened(b"poison", told)
+    assert poison == payloads.PlainPayload(b"poison", told)
 
 
 def test_what_sqs_gives_back_is_known_by_its_id(urls: dict[object, str], custody: Custody) -> None:
@@ -334,7 +334,7 @@ def test_what_sqs_gives_back_is_known_by_its_id(urls: dict[object, str], custody
     reader = leases.claim(source.pk)
     assert reader is not None
     with connections.open(source.broker, source.place) as broker, broker.take(10) as taken:
-        message_store.keep(reader, taken.messages)
+        message_store.store(reader, taken.messages)
     assert harvested(source) == 2
     assert world.state(place)["ApproximateNumberOfMessages"] == "0"
     assert DeadLetter.objects.values("identity").distinct().count() == 2
@@ -345,7 +345,7 @@ def test_a_batch_is_kept_though_the_database_was_away_for_a_moment(
 ) -> None:
     source, place = custody(quorum)
     quorum.put(place, *[TWIN] * 3)
-    kept, tries = message_store.keep, []
+    kept, tries = message_store.store, []
 
     def away_at_first(*given: Any, **more: Any) -> Any:
         tries.append(given)
@@ -365,7 +365,7 @@ def test_a_batch_is_kept_though_the_database_was_away_for_a_moment(
             return getattr(connection, name)
 
     monkeypatch.setattr("registry.dead_letters.write_retries.connection", Outside())
-    monkeypatch.setattr(message_store, "keep", away_at_first)
+    monkeypatch.setattr(message_store, "store", away_at_first)
     monkeypatch.setattr("registry.dead_letters.write_retries.time.sleep", lambda seconds: None)
     assert harvested(source) == 3
     assert len(tries) == 3

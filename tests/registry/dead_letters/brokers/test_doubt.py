@@ -7,7 +7,16 @@ from typing import Any
 
 import pytest
 
-from registry.dead_letters.brokers import Busy, Outgoing, Place, Sent, Unreachable, connect, nats, rabbitmq
+from registry.dead_letters.brokers import (
+    OutgoingMessage,
+    Place,
+    QueueBusy,
+    SendStatus,
+    Unreachable,
+    connect,
+    nats,
+    rabbitmq,
+)
 from tests.registry.dead_letters.brokers import servers
 from tests.registry.dead_letters.brokers.lines import line
 from tests.registry.dead_letters.brokers.worlds import NatsWorld, QuorumWorld, World
@@ -36,7 +45,7 @@ def test_what_was_sent_and_not_confirmed_is_not_known(world: World, cuts: bool) 
     place = world.place()
     with line(place.url, MARK, cuts=cuts) as url:
         broker = connect(world.broker, replace(place, url=url))
-        assert broker.send(Outgoing(MARK)).sent == Sent.UNKNOWN
+        assert broker.send(OutgoingMessage(MARK)).sent == SendStatus.UNKNOWN
         broker.close()
     behind = connect(world.broker, place)
     assert behind.depth().messages == 1
@@ -48,9 +57,9 @@ def test_what_was_confirmed_stays_so_whatever_becomes_of_the_line(world: World) 
     place = world.place()
     with line(place.url, MARK, answers=1, cuts=True) as url:
         broker = connect(world.broker, replace(place, url=url))
-        assert broker.send(Outgoing(MARK)).sent == Sent.CONFIRMED
+        assert broker.send(OutgoingMessage(MARK)).sent == SendStatus.CONFIRMED
         with pytest.raises(Unreachable):
-            broker.send(Outgoing(b"another"))
+            broker.send(OutgoingMessage(b"another"))
         broker.close()
 
 
@@ -69,21 +78,21 @@ class Queue:
         return lambda *told, **more: self.asked.append(act)
 
 
-def custody(*says: tuple[int, int]) -> "rabbitmq._Custody":
-    return rabbitmq._Custody(Queue(list(says)), Place("", "orders", rabbitmq.QUORUM), recounts=False)
+def custody(*says: tuple[int, int]) -> "rabbitmq._Lease":
+    return rabbitmq._Lease(Queue(list(says)), Place("", "orders", rabbitmq.QUORUM), recounts=False)
 
 
 @pytest.fixture
 def impatient(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(rabbitmq, "PATIENCE_S", 0.05)
+    monkeypatch.setattr(rabbitmq, "CONSUMER_WAIT_S", 0.05)
 
 
 @pytest.mark.usefixtures("impatient")
 def test_nothing_is_handed_out_while_somebody_reads_or_the_queue_cannot_say() -> None:
-    assert custody((3, 1), (3, 1), (5, 0)).ready() == 5
-    assert custody((0, 0), (3, 0)).ready() == 0
-    with pytest.raises(Busy, match="Another consumer reads orders"):
-        custody((3, 1)).ready()
+    assert custody((3, 1), (3, 1), (5, 0)).count_ready() == 5
+    assert custody((0, 0), (3, 0)).count_ready() == 0
+    with pytest.raises(QueueBusy, match="Another consumer reads orders"):
+        custody((3, 1)).count_ready()
 
 
 @pytest.mark.usefixtures("impatient")
@@ -99,5 +108,5 @@ def test_nothing_is_handed_out_while_somebody_reads_or_the_queue_cannot_say() ->
 def test_an_acknowledgement_is_heard_once_the_queue_counts_us_no_more(says: list[tuple[int, int]], heard: bool) -> None:
     held = custody(*says)
     held.messages, held.tag = [SimpleNamespace(position="7")], "ours"  # type: ignore[list-item]
-    assert held.settle() is heard
+    assert held.acknowledge() is heard
     assert held.channel.asked == ["basic_cancel", "basic_ack"]

@@ -12,7 +12,7 @@ import pytest
 from confluent_kafka import Producer
 
 from registry.dead_letters import failure_headers
-from registry.dead_letters.brokers import ELSEWHERE, Broker, Outgoing, Place, Sent, connect, kafka
+from registry.dead_letters.brokers import ELSEWHERE, Broker, OutgoingMessage, Place, SendStatus, connect, kafka
 from tests.registry.dead_letters.brokers import servers
 from tests.registry.dead_letters.brokers.worlds import KafkaWorld, eventually
 
@@ -35,9 +35,9 @@ def test_a_topic_ends_where_its_last_offset_is_that_of_a_transaction(
         producer.produce(place.name, body, partition=0)
         producer.commit_transaction(10)
     held = connect("kafka", place)
-    looked = held.look("", 10)
+    looked = held.peek("", 10)
     assert [each.body for each in looked.messages] == [b"1", b"2"]
-    assert held.look(looked.cursor, 10).messages == ()
+    assert held.peek(looked.cursor, 10).messages == ()
     held.close()
 
 
@@ -60,9 +60,9 @@ def test_who_may_read_a_topic_need_not_be_in_a_group(itself: tuple[str, str]) ->
         granted = of.AclBinding(*of_topic, "User:reader", "*", act, of.AclPermissionType.ALLOW)
         [each.result(10) for each in client.create_acls([granted]).values()]
     held = connect("kafka", Place(guarded, "guarded"))
-    assert [each.body for each in held.look("", 10).messages] == [b"1"]
-    outcome = held.send(Outgoing(b"2"))
-    assert outcome.sent == Sent.REFUSED, outcome
+    assert [each.body for each in held.peek("", 10).messages] == [b"1"]
+    outcome = held.send(OutgoingMessage(b"2"))
+    assert outcome.sent == SendStatus.REFUSED, outcome
     held.close()
 
 
@@ -79,9 +79,9 @@ def test_letters_of_a_share_group_say_how_they_died_and_what_kafka_left_out(itse
     for topic, body in (("dlq.whole", b"first"), ("dlq.empty", b"")):
         held = connect("kafka", Place(server, topic))
         eventually(partial(holds_one, held))
-        [found] = held.look("", 10).messages
+        [found] = held.peek("", 10).messages
         held.close()
-        death = failure_headers.read(found.headers)
+        death = failure_headers.parse(found.headers)
         assert (found.body, ELSEWHERE in dict(found.headers)) == (body, not body)
         assert (death.origin, death.origin_position, death.consumer) == ("orders", "partition 0, offset 0", topic)
         assert (death.attempts, "Not copied" in death.details) == (1, True)
@@ -91,5 +91,5 @@ def test_a_letter_whose_record_kafka_did_not_copy_says_so(place: Place) -> None:
     told = [("__dlq.errors.topic", b"orders"), ("__dlq.errors.offset", b"12")]
     KafkaWorld(place.url).put_values(place, (None, told), (b"copied", told), (None, []))
     held = connect("kafka", place)
-    assert [ELSEWHERE in dict(each.headers) for each in held.look("", 10).messages] == [True, False, False]
+    assert [ELSEWHERE in dict(each.headers) for each in held.peek("", 10).messages] == [True, False, False]
     held.close()

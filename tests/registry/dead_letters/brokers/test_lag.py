@@ -23,7 +23,7 @@ GROUP = "payment-workers"
 def lag(world: World, place: Place, group: str = GROUP) -> int | None:
     with closing(connect(world.broker, place)) as broker:
         found: Broker = broker
-        return found.lag(group)
+        return found.measure_lag(group)
 
 
 def fill(world: World, place: Place) -> None:

@@ -15,9 +15,9 @@ from registry.dead_letters.brokers import (
     ELSEWHERE,
     Broker,
     NoSuchPlace,
-    Outgoing,
+    OutgoingMessage,
     Place,
-    Sent,
+    SendStatus,
     Unreachable,
     connect,
     nats,
@@ -74,7 +74,7 @@ def test_headers_are_found_as_they_were_written(place: Place, opened: Broker) ->
         "encoded: =?utf-8?q?no_mail?=\r\nlines: one\ntwo: 2".encode()
         + b"\r\nlatin: Gr\xf6\xdfe",
     )
-    [found] = opened.look("", 5).messages
+    [found] = opened.peek("", 5).messages
     assert own(found.headers) == [
         ("reason", "Zeitüberschreitung — 時間切れ"),
         ("Twice", "one"),
@@ -90,24 +90,24 @@ def test_headers_are_found_as_they_were_written(place: Place, opened: Broker) ->
 
 def test_headers_are_sent_again_as_they_were_found(world: NatsWorld, place: Place, opened: Broker) -> None:
     put_raw(place, "reason: Größe\r\ntwice: one\r\ntwice: two".encode())
-    [found] = opened.look("", 5).messages
-    assert opened.send(Outgoing(found.body, found.headers)).sent == Sent.CONFIRMED
-    again = opened.look("", 5).messages[1]
+    [found] = opened.peek("", 5).messages
+    assert opened.send(OutgoingMessage(found.body, found.headers)).sent == SendStatus.CONFIRMED
+    again = opened.peek("", 5).messages[1]
     assert again.headers == found.headers
 
 
 def test_a_header_that_is_not_text_is_not_sent_otherwise_than_it_was(place: Place, opened: Broker) -> None:
-    outcome = opened.send(Outgoing(b"{}", (("latin", b"Gr\xf6\xdfe"),)))
-    assert (outcome.sent, "latin" in outcome.why) == (Sent.UNFIT, True)
+    outcome = opened.send(OutgoingMessage(b"{}", (("latin", b"Gr\xf6\xdfe"),)))
+    assert (outcome.sent, "latin" in outcome.why) == (SendStatus.UNFIT, True)
 
 
 def test_a_copy_is_known_by_headers_with_umlauts(place: Place, opened: Broker) -> None:
     first, again, other = (
-        Outgoing(b"{}", (("x-registry-attempt", attempt), ("reason", reason), ("reason", "x")), None, "id-1")
+        OutgoingMessage(b"{}", (("x-registry-attempt", attempt), ("reason", reason), ("reason", "x")), None, "id-1")
         for attempt, reason in (("1", "Größe"), ("2", "Größe"), ("3", "Grösse"))
     )
-    assert [opened.send(each).sent for each in (first, again)] == [Sent.CONFIRMED] * 2
-    assert opened.send(other).sent == Sent.REFUSED
+    assert [opened.send(each).sent for each in (first, again)] == [SendStatus.CONFIRMED] * 2
+    assert opened.send(other).sent == SendStatus.REFUSED
     assert opened.depth().messages == 1
 
 
@@ -121,7 +121,7 @@ def test_an_umlaut_in_a_header_holds_up_no_letter(
     source.refresh_from_db()
     assert source.trouble == ""
     letter = DeadLetter.objects.get(wire_id="1")
-    assert ("reason", "Zeitüberschreitung") in payloads.opened(letter).headers
+    assert ("reason", "Zeitüberschreitung") in payloads.decrypt(letter).headers
 
 
 def gave_up(world: NatsWorld, stream: str, *, terminates: bool) -> None:
@@ -153,13 +153,13 @@ def test_a_message_that_a_consumer_gave_up_is_found_where_nats_tells_of_it(world
     world.ask(lambda js: js.delete_msg(orders.name, 2))
 
     held = connect("nats", told)
-    here, gone = held.look("", 10).messages
+    here, gone = held.peek("", 10).messages
     held.close()
     assert (here.body, here.message_id, here.position) == (b"kept", "id-1", "1")
-    death = failure_headers.read(here.headers)
+    death = failure_headers.parse(here.headers)
     assert (death.origin, death.origin_position) == (orders.name, "sequence 1")
     assert (death.consumer, death.reason) == (f"{orders.name}-reader", "terminated" if terminates else "max_deliver")
-    assert dict(failure_headers.stripped(here.headers, "nats")) == {"order": "1"}
+    assert dict(failure_headers.strip(here.headers, "nats")) == {"order": "1"}
     assert ELSEWHERE in dict(gone.headers)
 
 
@@ -167,7 +167,7 @@ def test_what_nats_leaves_in_the_place_of_a_deleted_message_is_no_letter(place: 
     put_raw(place, b"Nats-Marker-Reason: MaxAge", b"")
     put_raw(place, b"order: 1", b"{}")
     put_raw(place, b"Nats-Marker-Reason: MaxAge", b"")
-    looked = opened.look("", 10)
+    looked = opened.peek("", 10)
     assert [each.position for each in looked.messages] == ["2"]
     assert looked.cursor.startswith("3 ")
 
@@ -193,7 +193,7 @@ def test_a_name_with_a_dot_is_the_only_subject_of_a_stream(world: NatsWorld) -> 
     place = Place(world.url, "alone.dead")
     world.put(place, (b"{}", (), None, "evt-1"))
     with closing(nats.JetStream(place)) as held:
-        assert [each.message_id for each in held.look("", 10).messages] == ["evt-1"]
+        assert [each.message_id for each in held.peek("", 10).messages] == ["evt-1"]
     for subject, named in (("shared.dead", "SHARED"), ("missing.dead", "missing")):
         with closing(connect("nats", Place(world.url, subject))) as other, pytest.raises(NoSuchPlace, match=named):
             other.depth()

@@ -7,8 +7,8 @@ from pathlib import Path
 import pytest
 import redis
 
-from registry.dead_letters.brokers import BrokerError, Outgoing, Place, Sent, connect
-from registry.dead_letters.brokers.redis_streams import Elsewhere
+from registry.dead_letters.brokers import BrokerError, OutgoingMessage, Place, SendStatus, connect
+from registry.dead_letters.brokers.redis_streams import WrongNodeError
 from server.embedded import valkey_server
 from tests.registry.dead_letters.brokers.servers import free_port, listens, running
 from tests.registry.dead_letters.brokers.worlds import eventually
@@ -46,10 +46,10 @@ def test_a_stream_on_another_node_is_told_with_that_node(nodes: list[redis.Redis
     assert held.depth().messages == 1
     held.close()
     other = connect("redis-streams", Place(f"redis://{there}/0", "orders.dead"))
-    for asked in (other.depth, lambda: other.look("", 1)):
-        with pytest.raises(Elsewhere, match=here) as refused:
+    for asked in (other.depth, lambda: other.peek("", 1)):
+        with pytest.raises(WrongNodeError, match=here) as refused:
             asked()
         assert isinstance(refused.value, BrokerError)
-    outcome = other.send(Outgoing(b"2"))
-    assert (outcome.sent, here in outcome.why) == (Sent.REFUSED, True)
+    outcome = other.send(OutgoingMessage(b"2"))
+    assert (outcome.sent, here in outcome.why) == (SendStatus.REFUSED, True)
     other.close()

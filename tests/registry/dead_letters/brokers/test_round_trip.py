@@ -17,7 +17,7 @@ from confluent_kafka.admin import AdminClient, NewTopic  # type: ignore[attr-def
 from nats.js.api import StreamConfig
 
 from registry.dead_letters import actions, collecting
-from registry.dead_letters.brokers import Found, Place
+from registry.dead_letters.brokers import BrokerMessage, Place
 from registry.dead_letters.redrives import jobs
 from registry.models import DeadLetterSource, Environment, Integration, Person, RedriveJob
 from tests import letters
@@ -325,7 +325,7 @@ def test_kafka_accepts_what_the_topic_accepts(registry: Registry, urls: Any) -> 
     source = registry.add_source("kafka", f"kafka://{server}", dead)
     registry.redrive(source, 3)
     assert [record.value() for record in read_topic(server, registry.topic, 3)] == bodies
-    letters.taken(source, Found("too large", incompressible))
+    letters.taken(source, BrokerMessage("too large", incompressible))
     [item] = redriving.driven(redriving.begun(source, by=registry.oncall)).items.all()
     assert (item.state, item.is_unfit, item.note) == ("refused", True, "Broker: Message size too large")
 
@@ -488,7 +488,7 @@ def test_a_reopened_message_is_not_dropped_as_a_duplicate(registry: Registry, ur
     )
     source = registry.add_source("sqs", world.url, dead.name, mode="consume")
     registry.redrive(source, 1)
-    actions.reopen(source, [source.letters.get().pk], why="It never arrived", by=registry.oncall)
+    actions.reopen(source, [source.letters.get().pk], reason="It never arrived", by=registry.oncall)
     registry.redrive(source, 1)
     arrivals = world.received(Place(world.url, registry.topic))
     assert [message["Attributes"]["MessageGroupId"] for message in arrivals] == ["g", "g"]

@@ -20,7 +20,7 @@ import redis
 from confluent_kafka import Consumer, Producer, TopicPartition
 from nats.js.api import StreamConfig
 
-from registry.dead_letters.brokers import Headers, Outgoing, Place, text_of
+from registry.dead_letters.brokers import Headers, OutgoingMessage, Place, to_text
 from tests.registry.dead_letters.brokers.servers import MAX_BYTES
 
 Message = tuple[bytes, Headers, bytes | None, str]
@@ -37,10 +37,10 @@ class World:
     keeps_ids = True
     carries_bytes = True
     missing = "no.such.place"
-    cannot_carry: tuple[Outgoing, ...] = (
-        Outgoing(b"{}", (("half a \udc80 letter", "x"),)),
-        Outgoing(b"{}", (("half", "a \udc80 letter"),)),
-        Outgoing(b"{}", (), None, "id-\udc80"),
+    cannot_carry: tuple[OutgoingMessage, ...] = (
+        OutgoingMessage(b"{}", (("half a \udc80 letter", "x"),)),
+        OutgoingMessage(b"{}", (("half", "a \udc80 letter"),)),
+        OutgoingMessage(b"{}", (), None, "id-\udc80"),
     )
     """Messages that this broker can never accept."""
     many = 1_000
@@ -110,7 +110,7 @@ def name() -> str:
 
 class RedisStreamsWorld(World):
     broker = "redis-streams"
-    cannot_carry = (*World.cannot_carry, Outgoing(b"{}", (("body", "of a header"),)))
+    cannot_carry = (*World.cannot_carry, OutgoingMessage(b"{}", (("body", "of a header"),)))
 
     def __init__(self, url: str) -> None:
         super().__init__(url)
@@ -135,7 +135,7 @@ class RedisStreamsWorld(World):
 
     def put(self, place: Place, *messages: Message) -> None:
         for body, headers, _, message_id in messages:
-            fields: Any = {"body": body, **{each: text_of(value) for each, value in headers}}
+            fields: Any = {"body": body, **{each: to_text(value) for each, value in headers}}
             fields |= {"message-id": message_id} if message_id else {}
             numbers = self.numbers.get(place.name)
             self.client.xadd(place.name, fields, f"{next(numbers)}-0" if numbers else "*")
@@ -169,18 +169,18 @@ class Raw(pika.BasicProperties):  # type: ignore[misc]
 class RabbitWorld(World):
     broker = "rabbitmq"
     cannot_carry = (
-        Outgoing(b"x" * (MAX_BYTES + 1)),
-        Outgoing(b"{}", (("stack", "x" * 200_000),)),
-        Outgoing(b"{}", (("x" * 256, "long name"),)),
-        Outgoing(b"{}", (("large", 2**64),)),
-        Outgoing(b"{}", (("nested", {"list": [1.0, float("nan")]}),)),
-        Outgoing(b"{}", (("content-type", "x" * 256),)),
-        Outgoing(b"{}", (("CC", "not a list"),)),
-        Outgoing(b"{}", (("amqp:user_id", "somebody"),)),
-        Outgoing(b"{}", (("amqp:expiration", "soon"),)),
-        Outgoing(b"{}", (("amqp:priority", "high"),)),
-        Outgoing(b"{}", (("amqp:correlation_id", 7),)),
-        Outgoing(b"{}", (), None, "x" * 256),
+        OutgoingMessage(b"x" * (MAX_BYTES + 1)),
+        OutgoingMessage(b"{}", (("stack", "x" * 200_000),)),
+        OutgoingMessage(b"{}", (("x" * 256, "long name"),)),
+        OutgoingMessage(b"{}", (("large", 2**64),)),
+        OutgoingMessage(b"{}", (("nested", {"list": [1.0, float("nan")]}),)),
+        OutgoingMessage(b"{}", (("content-type", "x" * 256),)),
+        OutgoingMessage(b"{}", (("CC", "not a list"),)),
+        OutgoingMessage(b"{}", (("amqp:user_id", "somebody"),)),
+        OutgoingMessage(b"{}", (("amqp:expiration", "soon"),)),
+        OutgoingMessage(b"{}", (("amqp:priority", "high"),)),
+        OutgoingMessage(b"{}", (("amqp:correlation_id", 7),)),
+        OutgoingMessage(b"{}", (), None, "x" * 256),
     )
     kind = ""
     arguments: dict[str, Any] = {}
@@ -301,12 +301,15 @@ class NatsWorld(World):
     missing = "nowhere"
     cannot_carry = (
         *World.cannot_carry,
-        *(Outgoing(b"{}", ((each, "x"),)) for each in ("", "two\r\nlines", "größe", "a name", "amqp:type", "nul\0")),
-        Outgoing(b"{}", (("lines", "one\r\nNats-Rollup: all"),)),
-        Outgoing(b"{}", (), None, "id\n2"),
-        Outgoing(b"{}", (("stack", "x" * 70_000),)),
-        Outgoing(b"x" * 1_048_570, (("header", "over the brim"),)),
-        Outgoing(b"x" * 2_000_000),
+        *(
+            OutgoingMessage(b"{}", ((each, "x"),))
+            for each in ("", "two\r\nlines", "größe", "a name", "amqp:type", "nul\0")
+        ),
+        OutgoingMessage(b"{}", (("lines", "one\r\nNats-Rollup: all"),)),
+        OutgoingMessage(b"{}", (), None, "id\n2"),
+        OutgoingMessage(b"{}", (("stack", "x" * 70_000),)),
+        OutgoingMessage(b"x" * 1_048_570, (("header", "over the brim"),)),
+        OutgoingMessage(b"x" * 2_000_000),
     )
 
     def ask(self, act: Callable[[Any], Awaitable[Any]]) -> Any:
@@ -327,7 +330,7 @@ class NatsWorld(World):
     def put(self, place: Place, *messages: Message) -> None:
         async def all_of_them(js: Any) -> None:
             for body, headers, _, message_id in messages:
-                given = {each: text_of(value) for each, value in headers}
+                given = {each: to_text(value) for each, value in headers}
                 given |= {"Nats-Msg-Id": message_id} if message_id else {}
                 await js.publish(place.name, body, headers=given or None)
 
@@ -401,7 +404,7 @@ class KafkaWorld(World):
     def put(self, place: Place, *messages: Message) -> None:
         producer = Producer({"bootstrap.servers": place.url})
         for body, headers, key, message_id in messages:
-            given: Any = [(each, text_of(value).encode()) for each, value in headers]
+            given: Any = [(each, to_text(value).encode()) for each, value in headers]
             given += [("message-id", message_id.encode())] if message_id else []
             producer.produce(place.name, body, key, headers=given, partition=0 if key is None else -1)
         assert producer.flush(20) == 0
@@ -464,13 +467,13 @@ class SqsWorld(World):
     """The simulated SQS takes seconds for a hundred messages."""
     cannot_carry = (
         *World.cannot_carry[:2],
-        Outgoing(b""),
-        Outgoing(b"\xff"),
-        Outgoing(b"a\x01b"),
-        Outgoing("\uffff".encode()),
-        Outgoing(b"x" * 1_500_000),
-        Outgoing(b"{}", (("a name", "x"),)),
-        Outgoing(b"{}", tuple((f"header-{each}", "x") for each in range(11))),
+        OutgoingMessage(b""),
+        OutgoingMessage(b"\xff"),
+        OutgoingMessage(b"a\x01b"),
+        OutgoingMessage("\uffff".encode()),
+        OutgoingMessage(b"x" * 1_500_000),
+        OutgoingMessage(b"{}", (("a name", "x"),)),
+        OutgoingMessage(b"{}", tuple((f"header-{each}", "x") for each in range(11))),
     )
 
     def __init__(self, url: str) -> None:
@@ -496,7 +499,7 @@ class SqsWorld(World):
     def put(self, place: Place, *messages: Message) -> None:
         entries: list[dict[str, Any]] = []
         for number, (body, headers, _, _) in enumerate(messages):
-            given = {each: {"DataType": "String", "StringValue": text_of(value)} for each, value in headers}
+            given = {each: {"DataType": "String", "StringValue": to_text(value)} for each, value in headers}
             entries.append({"Id": str(number), "MessageBody": body.decode(), "MessageAttributes": given})
         queue = self.queue(place)
         for start in range(0, len(entries), 10):

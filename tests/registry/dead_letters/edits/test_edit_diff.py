@@ -7,15 +7,15 @@ import pytest
 
 from registry.dead_letters.edits import edit_diff
 from registry.dead_letters.edits.edit_diff import EditDiff, HeaderChange
-from registry.dead_letters.masking import HIDDEN, Shown, ShownHeader
-from registry.dead_letters.payloads import Opened
+from registry.dead_letters.masking import HIDDEN, MaskedHeader, MaskedPayload
+from registry.dead_letters.payloads import PlainPayload
 
 SECRET, OTHER = "ann@example.com", "cora@example.com"
 
 
 def between(before: Any, after: Any, masked: Any = ("email",), headers: Any = ((), ())) -> EditDiff:
     old, new = (each if isinstance(each, bytes) else json.dumps(each).encode() for each in (before, after))
-    return edit_diff.between(Opened(old, headers[0]), Opened(new, headers[1]), masked)
+    return edit_diff.compare(PlainPayload(old, headers[0]), PlainPayload(new, headers[1]), masked)
 
 
 def test_headers_are_added_removed_and_changed() -> None:
@@ -94,7 +94,9 @@ def test_a_summary_is_short() -> None:
 
 
 def test_what_was_typed_is_compared_with_what_another_saved() -> None:
-    theirs = Shown("one\ntwo", "text", (ShownHeader("tenant", "blue"), ShownHeader("user", HIDDEN, is_hidden=True)))
-    found = edit_diff.typed(theirs, "one\n2", [("tenant", "red"), ("user", HIDDEN)])
+    theirs = MaskedPayload(
+        "one\ntwo", "text", (MaskedHeader("tenant", "blue"), MaskedHeader("user", HIDDEN, is_hidden=True))
+    )
+    found = edit_diff.compare_input(theirs, "one\n2", [("tenant", "red"), ("user", HIDDEN)])
     assert found == EditDiff((HeaderChange("tenant", "blue", "red"),), "changed", "one\ntwo", "one\n2")
-    assert not edit_diff.typed(theirs, None, [("tenant", "blue"), ("user", HIDDEN)])
+    assert not edit_diff.compare_input(theirs, None, [("tenant", "blue"), ("user", HIDDEN)])

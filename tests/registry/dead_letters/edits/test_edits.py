@@ -22,7 +22,7 @@ SHOWN = [("traceparent", "00-1"), ("tenant", "blue"), ("ce_id", "evt-1"), ("x-de
 @pytest.fixture(autouse=True)
 def _books_balance(db: None) -> Iterator[None]:
     yield
-    assert ledger.imbalance() == 0
+    assert ledger.count_imbalance() == 0
 
 
 @shared_fixture
@@ -44,7 +44,7 @@ def test_an_edit_stands_beside_the_original(letter: DeadLetter, oncall: Person) 
     changed = [("tenant", "green") if name == "tenant" else (name, value) for name, value in SHOWN]
     edit = edits.edit(letter, body=body(email=HIDDEN, total=2), headers=changed, reason="Wrong tenant", by=oncall)
     assert edit.wire_id == letter.wire_id
-    now, before = payloads.opened_edit(edit), payloads.opened(letter)
+    now, before = payloads.decrypt_edit(edit), payloads.decrypt(letter)
     assert json.loads(now.body)["data"] == {"email": "ann@example.com", "total": 2}
     assert json.loads(before.body)["data"] == {"email": "ann@example.com", "total": 1}
     assert dict(now.headers) == {**dict(before.headers), "tenant": "green"}
@@ -85,7 +85,7 @@ def test_a_new_event_bears_a_new_id_everywhere(letter: DeadLetter, oncall: Perso
     edit = edits.edit(
         letter, body=body(email=HIDDEN, total=1), headers=SHOWN, reason="Again", is_new_event=True, by=oncall
     )
-    now = payloads.opened_edit(edit)
+    now = payloads.decrypt_edit(edit)
     assert edit.wire_id.startswith("reg:")
     assert (json.loads(now.body)["id"], dict(now.headers)["ce_id"]) == (edit.wire_id, edit.wire_id)
 
@@ -95,7 +95,7 @@ def test_only_what_is_open_is_edited_by_who_may(letter: DeadLetter, oncall: Pers
         edits.edit(letter, body=body(total=2), headers=SHOWN, reason="Try", by=mia)
     with pytest.raises(Conflict, match="No changes"):
         edits.edit(letter, body=body(email="ann@example.com", total=1), headers=SHOWN, reason="Try", by=oncall)
-    actions.archive(letter.source, [letter.pk], why="Old", by=oncall)
+    actions.archive(letter.source, [letter.pk], reason="Old", by=oncall)
     with pytest.raises(Conflict, match="It is archived"):
         edits.edit(letter, body=body(total=2), headers=SHOWN, reason="Try", by=oncall)
     assert not PayloadEdit.objects.exists()
@@ -107,7 +107,7 @@ def test_what_is_no_json_any_more_is_refused(letter: DeadLetter, oncall: Person)
 
 
 def test_a_hidden_value_is_seen_by_who_may_and_says_why(letter: DeadLetter, oncall: Person, mia: Person) -> None:
-    shown = actions.shown(letter, by=mia)
+    shown = actions.get_masked_content(letter, by=mia)
     assert (shown.hidden, "example.com" in shown.body) == (("body/data/email",), False)
     with pytest.raises(NotAllowed):
         actions.reveal(letter, "body/data/email", reason="Curious", by=mia)
@@ -122,5 +122,5 @@ def test_a_hidden_value_is_seen_by_who_may_and_says_why(letter: DeadLetter, onca
 
 
 def test_what_is_gone_shows_that_it_is(letter: DeadLetter, oncall: Person) -> None:
-    actions.discard(letter.source, [letter.pk], why="A test", by=oncall)
-    assert actions.shown(letter, by=oncall).form == "gone"
+    actions.discard(letter.source, [letter.pk], reason="A test", by=oncall)
+    assert actions.get_masked_content(letter, by=oncall).form == "gone"

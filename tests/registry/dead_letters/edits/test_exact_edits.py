@@ -10,7 +10,7 @@ from hypothesis import strategies as st
 from registry.dead_letters import exact_json, masking
 from registry.dead_letters.edits import edit_diff, validation
 from registry.dead_letters.masking import Mask
-from registry.dead_letters.payloads import Opened
+from registry.dead_letters.payloads import PlainPayload
 from registry.errors import Invalid
 from registry.services.text import Validator
 
@@ -26,9 +26,9 @@ VALUES = st.recursive(
 
 
 def edit(before: bytes, old: str, new: str, *masked: str) -> bytes:
-    displayed, reading = masking.shown(Opened(before), masked).body, Validator()
+    displayed, reading = masking.mask_payload(PlainPayload(before), masked).body, Validator()
     assert old in displayed
-    after = validation.body(reading, before, displayed.replace(old, new), Mask(masked), False)
+    after = validation.clean_body(reading, before, displayed.replace(old, new), Mask(masked), False)
     reading.done()
     return after
 
@@ -39,16 +39,16 @@ def test_editing_one_field_keeps_every_other_byte(masked: tuple[str, ...]) -> No
 
 
 def test_numbers_are_displayed_and_revealed_as_they_were_written() -> None:
-    displayed = masking.shown(Opened(BODY), ["card"]).body
+    displayed = masking.mask_payload(PlainPayload(BODY), ["card"]).body
     assert [line.strip(" ,") for line in displayed.splitlines()[2:9]] == list(NUMBERS)
-    assert masking.value_at(Opened(BODY), "body/card") == "4111111111111111.10"
+    assert masking.get_value_at(PlainPayload(BODY), "body/card") == "4111111111111111.10"
 
 
 def test_the_comparison_shows_a_change_in_the_last_digit() -> None:
     after = edit(BODY, "567.89", "567.88")
-    diff = edit_diff.between(Opened(BODY), Opened(after), ())
+    diff = edit_diff.compare(PlainPayload(BODY), PlainPayload(after), ())
     assert set(diff.after.splitlines()) - set(diff.before.splitlines()) == {"    12345678901234567.88,"}
-    hidden_diff = edit_diff.between(Opened(BODY), Opened(BODY.replace(b"11.10", b"11.11")), ["card"])
+    hidden_diff = edit_diff.compare(PlainPayload(BODY), PlainPayload(BODY.replace(b"11.10", b"11.11")), ["card"])
     assert hidden_diff.hidden == ("body/card",)
 
 
@@ -67,7 +67,7 @@ def test_added_and_removed_fields_leave_their_neighbours_alone(old: str, new: st
 
 def test_a_new_event_only_gets_a_new_id() -> None:
     event = b'{"specversion":"1.0","id":"1","data":{"price":19.90}}'
-    assert validation.named(Opened(event), "2").body == event.replace(b'"1"', b'"2"')
+    assert validation.set_event_id(PlainPayload(event), "2").body == event.replace(b'"1"', b'"2"')
 
 
 @given(VALUES, VALUES, st.sampled_from([None, 0, 3]))
@@ -83,6 +83,6 @@ def test_a_rewritten_body_has_the_new_value(old: Any, new: Any, indent: int | No
 )
 def test_utf8_is_not_written_under_another_label(label: tuple[str, str]) -> None:
     reading = Validator()
-    validation.check_encoding(reading, b"cafe", Opened("café".encode(), (label,)))
+    validation.check_encoding(reading, b"cafe", PlainPayload("café".encode(), (label,)))
     with pytest.raises(Invalid, match="but edits are UTF-8"):
         reading.done()

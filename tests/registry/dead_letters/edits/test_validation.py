@@ -10,7 +10,7 @@ from hypothesis import strategies as st
 from registry.dead_letters import masking
 from registry.dead_letters.edits import validation
 from registry.dead_letters.masking import HIDDEN, Mask
-from registry.dead_letters.payloads import Opened
+from registry.dead_letters.payloads import PlainPayload
 from registry.errors import Invalid
 from registry.services.text import Validator, normalize_like_browser
 
@@ -22,14 +22,14 @@ VALUES = (
 
 def body(before: bytes, given: str, *masked: str) -> bytes:
     reading = Validator()
-    after = validation.body(reading, before, validation.text(given), Mask(masked), False)
+    after = validation.clean_body(reading, before, validation.normalize_text(given), Mask(masked), False)
     reading.done()
     return after
 
 
 def headers(before: Any, given: Any, *masked: str) -> Any:
     reading = Validator()
-    after = validation.headers(reading, tuple(before), given, Mask(masked))
+    after = validation.clean_headers(reading, tuple(before), given, Mask(masked))
     reading.done()
     return list(after)
 
@@ -42,12 +42,12 @@ def as_a_browser(text: str) -> str:
 @given(HOSTILE)
 def test_a_body_nobody_touched_is_what_it_was(text: str) -> None:
     before = text.encode()
-    assert body(before, as_a_browser(masking.shown(Opened(before), ()).body)) == before
+    assert body(before, as_a_browser(masking.mask_payload(PlainPayload(before), ()).body)) == before
 
 
 @given(st.lists(st.tuples(HOSTILE | st.just("email"), VALUES), max_size=6))
 def test_headers_nobody_touched_are_what_they_were(before: list[tuple[str, Any]]) -> None:
-    shown = masking.shown(Opened(b"", tuple(before)), ["email"]).headers
+    shown = masking.mask_payload(PlainPayload(b"", tuple(before)), ["email"]).headers
     given = [(as_a_browser(each.name), as_a_browser(each.value)) for each in shown]
     after = headers(before, given, "email")
     assert sorted(map(repr, after)) == sorted(map(repr, before))

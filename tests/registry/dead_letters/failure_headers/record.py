@@ -17,7 +17,7 @@ import boto3
 import pika
 
 from registry.dead_letters import brokers, failure_headers
-from registry.dead_letters.brokers import Found, Place
+from registry.dead_letters.brokers import BrokerMessage, Place
 from tests.registry.dead_letters.brokers import servers
 from tests.registry.dead_letters.failure_headers import samples
 
@@ -117,13 +117,13 @@ def sqs(home: Path) -> None:
         write("sqs-redrive-policy", f"recorded from moto's SQS {version('moto')}", found)
 
 
-def taken(broker: brokers.Broker) -> Found:
+def taken(broker: brokers.Broker) -> BrokerMessage:
     deadline = time.monotonic() + 10
     try:
         while time.monotonic() < deadline:
             with broker.take(1) as custody:
                 if custody.messages:
-                    custody.settle()
+                    custody.acknowledge()
                     return custody.messages[0]
             time.sleep(0.05)
     finally:
@@ -131,17 +131,17 @@ def taken(broker: brokers.Broker) -> Found:
     raise SystemExit("Nothing died.")
 
 
-def write(name: str, made_by: str, found: Found) -> None:
+def write(name: str, made_by: str, found: BrokerMessage) -> None:
     written = {
         "made_by": made_by,
         "headers": [[each, samples.written(value)] for each, value in found.headers],
-        "death": told(failure_headers.read(found.headers)),
+        "death": told(failure_headers.parse(found.headers)),
     }
     (samples.HERE / f"{name}.json").write_text(json.dumps(written, indent=2, ensure_ascii=False) + "\n")
     print(f"{name}: {made_by}")
 
 
-def told(death: failure_headers.Death) -> dict[str, Any]:
+def told(death: failure_headers.Failure) -> dict[str, Any]:
     """Return the details of a failure as in a sample, without empty values."""
     found = {name: list(value) if isinstance(value, tuple) else value for name, value in asdict(death).items()}
     return {name: samples.written(value) for name, value in found.items() if value not in ("", None, [], {})}

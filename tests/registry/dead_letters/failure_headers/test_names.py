@@ -7,7 +7,7 @@ import pytest
 
 from registry.dead_letters import failure_headers
 from registry.dead_letters.brokers.base import Headers, Value
-from registry.dead_letters.failure_headers import belongs_to, meaning
+from registry.dead_letters.failure_headers import explain_reason, guess_topic
 from tests.registry.dead_letters.failure_headers import samples
 from tests.registry.dead_letters.failure_headers.record import told
 
@@ -87,7 +87,7 @@ def bearing(name: str) -> Iterable[Headers]:
 
 def is_read(headers: Headers, name: str) -> bool:
     return any(
-        told(failure_headers.read(changed(headers, name, to))) != told(failure_headers.read(headers))
+        told(failure_headers.parse(changed(headers, name, to))) != told(failure_headers.parse(headers))
         for to in (None, "9")
     )
 
@@ -98,7 +98,7 @@ def test_a_listed_name_stands_in_a_sample_and_is_read(name: str) -> None:
     assert found, "no sample has it"
     if name in ONLY_LEFT_OUT:
         assert all(
-            each not in failure_headers.stripped(headers, "rabbitmq")
+            each not in failure_headers.strip(headers, "rabbitmq")
             for headers in found
             for each in headers
             if is_of(each[0], name)
@@ -130,11 +130,11 @@ def test_a_broker_that_was_not_recorded_is_not_said_to_be() -> None:
     ],
 )
 def test_a_brokers_word_is_told_in_plain_ones(reason: str) -> None:
-    assert meaning(reason).endswith(".")
+    assert explain_reason(reason).endswith(".")
 
 
 def test_no_word_but_a_brokers_is_explained() -> None:
-    assert meaning("") == meaning("the card was refused") == ""
+    assert explain_reason("") == explain_reason("the card was refused") == ""
 
 
 TOPICS = ["orders", "orders.placed", "payments"]
@@ -151,8 +151,8 @@ TOPICS = ["orders", "orders.placed", "payments"]
     ],
 )
 def test_a_places_name_says_whose_failures_lie_there(place: str, topic: str) -> None:
-    assert belongs_to(place, TOPICS) == topic
+    assert guess_topic(place, TOPICS) == topic
 
 
 def test_where_two_topics_may_be_meant_none_is() -> None:
-    assert belongs_to("orders-billing-eu-DLQ", ["orders", "orders-billing"]) == ""
+    assert guess_topic("orders-billing-eu-DLQ", ["orders", "orders-billing"]) == ""

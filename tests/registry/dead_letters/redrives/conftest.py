@@ -15,7 +15,7 @@ from tests.registry.dead_letters.redrives.redriving import Stream
 @pytest.fixture(autouse=True)
 def _books_balance(db: None) -> Iterator[None]:
     yield
-    assert ledger.imbalance() == 0
+    assert ledger.count_imbalance() == 0
 
 
 @pytest.fixture

@@ -77,7 +77,7 @@ def begun(of: DeadLetterSource, *chosen: DeadLetter, by: Person, key: str = "", 
     """Start a redrive of these messages, or of all messages if none are given."""
     selector = {"letters": [each.pk for each in chosen]}
     given = {"reason": "The provider is back", "idempotency_key": key or f"key-{next(_numbers)}"}
-    return jobs.start(jobs.draft(of, selector, by=by, **given | more), by=by)
+    return jobs.start(jobs.create_draft(of, selector, by=by, **given | more), by=by)
 
 
 Begin = Callable[..., RedriveJob]
@@ -96,7 +96,7 @@ def over(days: int = 1) -> datetime:
 def freed(job: RedriveJob) -> RedriveJob:
     """Release the redrive, as if its worker had been killed long ago."""
     RedriveJob.objects.filter(pk=job.pk).update(lease_until=None, next_send_at=None)
-    recovery.sweep(at=over())
+    recovery.expire_attempts(at=over())
     return job
 
 
@@ -106,7 +106,7 @@ def driven(job: RedriveJob, *, limit: int = 60) -> RedriveJob:
     for _ in range(limit):
         RedriveJob.objects.filter(pk=job.pk).update(next_send_at=None, rate_per_minute=60_000)
         idle_rounds = 0 if sending.advance(job.pk, seconds=1) else idle_rounds + 1
-        recovery.presume(at=over())
+        recovery.presume_resolved(at=over())
         job.refresh_from_db()
         if job not in RedriveJob.objects.needing_worker() or idle_rounds == 8:
             break

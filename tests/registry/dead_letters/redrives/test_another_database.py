@@ -47,12 +47,12 @@ def test_in_a_restored_database_nothing_is_sent_before_somebody_says_so(
 ) -> None:
     for _ in range(3):
         made.letter(source)
-    restore_detection.look()
+    restore_detection.pause_if_restored()
     job = begun()
     copied()
     assert sending.drive() == 0
     job = RedriveJob.objects.get(pk=job.pk)
-    assert (job.state, job.paused_because) == ("paused", restore_detection.MOVED)
+    assert (job.state, job.paused_because) == ("paused", restore_detection.RESTORED_REASON)
     assert Event.objects.filter(kind="redrive.paused", actor=None).count() == 1
     assert (stream.ids(), sending.drive()) == ([], 0)
     jobs.resume(job, by=oncall)
@@ -62,23 +62,25 @@ def test_in_a_restored_database_nothing_is_sent_before_somebody_says_so(
 
 def test_the_same_database_is_known_again(source: DeadLetterSource, begun: Begin) -> None:
     made.letter(source)
-    assert not restore_detection.look(), "at first there is nothing to compare with"
+    assert not restore_detection.pause_if_restored(), "at first there is nothing to compare with"
     job = begun()
-    assert not restore_detection.look()
+    assert not restore_detection.pause_if_restored()
     DatabaseMark.objects.update(mark="another server")
-    assert restore_detection.look()
+    assert restore_detection.pause_if_restored()
     job.refresh_from_db()
     assert job.state == "paused"
-    assert not restore_detection.look()
+    assert not restore_detection.pause_if_restored()
 
 
 def test_where_the_platform_tells_nothing_of_its_server_redrives_go_on(
     source: DeadLetterSource, stream: Stream, begun: Begin, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """Amazon Aurora, for example, refuses these queries."""
-    monkeypatch.setattr(restore_detection, "READ", ("SELECT no_such_function()", *restore_detection.READ[2:]))
+    monkeypatch.setattr(
+        restore_detection, "MARK_QUERIES", ("SELECT no_such_function()", *restore_detection.MARK_QUERIES[2:])
+    )
     made.letter(source)
     assert driven(begun()).state == "finished"
     assert len(stream.ids()) == 1
-    assert not restore_detection.look()
+    assert not restore_detection.pause_if_restored()
     assert DatabaseMark.objects.get().mark.count("/") == 1

@@ -16,7 +16,7 @@ from registry.dead_letters.brokers import Broker
 from registry.dead_letters.redrives import jobs, recovery, returns, sending, settling
 from registry.dead_letters.redrives.claiming import Claim
 from registry.dead_letters.redrives.leases import Lease
-from registry.dead_letters.redrives.settling import Told
+from registry.dead_letters.redrives.settling import SendResult
 from registry.errors import DomainError
 from registry.models import DeadLetter, DeadLetterSource, Event, Person, RedriveAttempt, RedriveItem, RedriveJob
 from registry.services.audit import events
@@ -80,7 +80,7 @@ def test_two_workers_send_each_letter_once_and_each_key_in_order(
         assert [each for each in stream.ids() if of_key[each] == key] == [
             each.wire_id for each in letters if each.ordering_key == key
         ]
-    assert jobs.progress(job).sent == 40
+    assert jobs.get_progress(job).sent == 40
 
 
 def test_two_redrives_never_have_one_key_on_its_way_twice(
@@ -101,14 +101,14 @@ def test_who_cancels_while_it_is_sent_knows_exactly_what_was(
 
     def interrupt() -> None:
         with suppress(DomainError):
-            jobs.pause(job, why="Wait", by=oncall)
+            jobs.pause(job, reason="Wait", by=oncall)
         with suppress(DomainError):
             jobs.resume(job, by=oncall)
         with suppress(DomainError):
-            jobs.cancel(job, why="Enough", by=oncall)
+            jobs.cancel(job, reason="Enough", by=oncall)
 
     together(moved_on(job), interrupt)
-    told = jobs.progress(job)
+    told = jobs.get_progress(job)
     assert told.sent == len(stream.ids()) == states(source).count("published")
     assert told.cancelled == states(source).count("open") == 60 - told.sent
     assert set(stream.ids()) == set(DeadLetter.objects.of_state("published").values_list("wire_id", flat=True))
@@ -166,7 +166,7 @@ def test_a_database_that_went_away_after_sending_hears_of_it(
     job = begun()
     send = sending._send_all
 
-    def without_database(broker: Broker, claims: Sequence[Claim], lease: Lease) -> list[Told]:
+    def without_database(broker: Broker, claims: Sequence[Claim], lease: Lease) -> list[SendResult]:
         told = send(broker, claims, lease)
         with connection.cursor() as cursor:
             cursor.execute("SELECT pg_backend_pid()")
@@ -196,18 +196,18 @@ def test_a_report_that_arrives_while_a_batch_is_settled_counts(
     RedriveJob.objects.filter(pk=job.pk).update(needs_second=False)
     settle = settling.settle
 
-    def at_once(told: Sequence[Told]) -> None:
+    def at_once(told: Sequence[SendResult]) -> None:
         attempts = [each.claim.attempt.pk for each in told]
         together(
             lambda: settle(told),
             lambda: returns.resolve(source.integration, reversed(attempts)),
             lambda: returns.resolve(source.integration, attempts[::2]),
-            lambda: recovery.sweep(at=over()),
+            lambda: recovery.expire_attempts(at=over()),
         )
 
     monkeypatch.setattr(settling, "settle", at_once)
     moved_on(job)()
-    assert (set(states(source)), ledger.imbalance()) == ({"resolved"}, 0)
+    assert (set(states(source)), ledger.count_imbalance()) == ({"resolved"}, 0)
     job.refresh_from_db()
     assert job.state == "finished"
 
@@ -230,6 +230,6 @@ def test_a_letter_expires_or_is_sent_whoever_comes_first(
         resumed, lambda: collecting.prune(at=over(days=31)), moved_on(job), lambda: collecting.prune(at=over(days=31))
     )
     job.refresh_from_db()
-    assert (job.state, ledger.imbalance()) == ("finished", 0)
+    assert (job.state, ledger.count_imbalance()) == ("finished", 0)
     assert states(source).count("expired") == 40 - len(stream.ids())
     assert len(set(stream.ids())) == len(stream.ids())

@@ -14,7 +14,7 @@ from registry.dead_letters.brokers import Broker
 from registry.dead_letters.redrives import claiming, gathering, jobs, leases, recovery, sending, settling, waves
 from registry.dead_letters.redrives.claiming import Claim
 from registry.dead_letters.redrives.leases import Lease
-from registry.dead_letters.redrives.settling import Told
+from registry.dead_letters.redrives.settling import SendResult
 from registry.models import DeadLetterSource, Person, RedriveAttempt, RedriveItem, RedriveJob
 from tests import letters as made
 from tests.registry.dead_letters.redrives.redriving import Begin, Killed, Stream, dies, driven, freed, states
@@ -74,7 +74,7 @@ def test_a_worker_that_dies_before_it_sends(
         patch.setattr(sending, "_send_all", dies)
         killed(job)
     assert (states(source), tried(job), stream.ids()) == (["publishing"], ["claimed"], [])
-    assert recovery.sweep() == 0, "its lease is not over"
+    assert recovery.expire_attempts() == 0, "its lease is not over"
     job = driven(freed(job))
     if policy == Policy.RESEND:
         assert (tried(job), stream.ids()) == (["unknown", "confirmed"], [letter.wire_id])
@@ -100,7 +100,7 @@ def test_a_confirmation_that_never_came(
         assert (tried(job), stream.ids()) == (["unknown", "confirmed"], [letter.wire_id] * 2)
     else:
         assert stream.ids() == [letter.wire_id]
-        actions.settle_uncertain(letter, arrived=True, why="I saw it in the topic", by=oncall)
+        actions.settle_uncertain(letter, arrived=True, reason="I saw it in the topic", by=oncall)
         assert states(source) == ["published"]
     assert driven(job).state == "finished"
 
@@ -113,10 +113,10 @@ def test_a_person_who_said_it_did_not_arrive_is_corrected_by_a_late_confirmation
     job = begun()
     send = sending._send_all
 
-    def said_meanwhile(broker: Broker, claims: Sequence[Claim], lease: Lease) -> list[Told]:
+    def said_meanwhile(broker: Broker, claims: Sequence[Claim], lease: Lease) -> list[SendResult]:
         told = send(broker, claims, lease)
         freed(job)
-        actions.settle_uncertain(letter, arrived=False, why="I did not see it", by=oncall)
+        actions.settle_uncertain(letter, arrived=False, reason="I did not see it", by=oncall)
         return told
 
     monkeypatch.setattr(sending, "_send_all", said_meanwhile)
@@ -163,7 +163,7 @@ def test_what_a_worker_paused_past_its_lease_knows_still_counts(
     job = begun()
     send = sending._send_all
 
-    def paused_after_sending(broker: Broker, claims: Sequence[Claim], lease: Lease) -> list[Told]:
+    def paused_after_sending(broker: Broker, claims: Sequence[Claim], lease: Lease) -> list[SendResult]:
         told = send(broker, claims, lease)
         monkeypatch.setattr(sending, "_send_all", send)
         driven(freed(job), limit=1)
@@ -189,7 +189,7 @@ def test_a_worker_that_lost_its_redrive_claims_nothing_more(
     lease = leases.take(job.pk)
     assert lease is not None
     RedriveJob.objects.update(fence=lease.fence + 1, wave=2, state="running")
-    with pytest.raises(leases.Lost):
+    with pytest.raises(leases.LostLease):
         claiming.claim(lease, resends=True)
     assert states(source) == ["published", "queued", "queued"]
 
@@ -269,7 +269,7 @@ def test_after_a_restore_nothing_is_sent_by_itself(
         killed(job)
     waiting = begun(made.letter(source))
     before = source.letters.latest("pk").pk
-    assert recovery.restored(by=zoe) == (3, 2)
+    assert recovery.recover_after_restore(by=zoe) == (3, 2)
     assert states(source) == ["uncertain", "uncertain", "uncertain", "open"]
     for each in (job, waiting):
         each.refresh_from_db()
@@ -290,7 +290,7 @@ def test_after_a_restore_letters_of_one_key_do_not_wait_for_each_other(
     job = begun()
     while states(source) != ["queued"] * 4 or not RedriveJob.objects.get().total:
         sending.advance(job.pk, seconds=0)
-    assert recovery.restored(by=zoe) == (4, 1)
+    assert recovery.recover_after_restore(by=zoe) == (4, 1)
     younger = made.letter(source, key=b"same")
     jobs.resume(job, by=oncall)
     assert driven(job).state == "finished"
@@ -302,11 +302,11 @@ def test_an_uncertain_letter_holds_all_of_its_key_but_older_ones_that_are_uncert
     now = timezone.now()
     older, mine, younger = ((now + timedelta(seconds=step), step + 2) for step in (-1, 0, 1))
     held = {
-        (name, state): claiming.Others({}, set(), {"same": age}, {}).hold("same", state, *mine)
+        (name, state): claiming.Blockers({}, set(), {"same": age}, {}).blocks("same", state, *mine)
         for name, age in (("older", older), ("younger", younger))
         for state in ("waiting", "uncertain")
     }
-    assert not claiming.Others({}, set(), {"same": mine}, {}).hold("same", "uncertain", *mine)
+    assert not claiming.Blockers({}, set(), {"same": mine}, {}).blocks("same", "uncertain", *mine)
     assert {which for which, holds in held.items() if holds} == {
         *(("older", "waiting"), ("older", "uncertain"), ("younger", "waiting")),
     }

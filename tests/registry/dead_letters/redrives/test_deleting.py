@@ -15,7 +15,7 @@ def test_only_what_is_closed_and_old_is_deleted(as_owner, source, begun):
     def close(letter, state):
         letter.refresh_from_db()
         assert ledger.move(letter, state)
-        payloads.forget([letter.pk])
+        payloads.delete([letter.pk])
 
     sent = made.letter(source)
     assert driven(begun(sent)).state == "finished"

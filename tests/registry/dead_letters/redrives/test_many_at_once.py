@@ -69,7 +69,7 @@ def test_a_broker_whose_client_breaks_keeps_no_other_from_being_sent_to(
 def test_many_letters_take_two_people_however_many_redrives_they_are_in(
     source: DeadLetterSource, begun: Begin, oncall: Person, cora: Person, zoe: Person, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr("registry.dead_letters.actions.MANY", 4)
+    monkeypatch.setattr("registry.dead_letters.actions.SECOND_PERSON_THRESHOLD", 4)
     cora.groups.add(landscape.group_of("on-call"))
     chosen = [made.letter(source) for _ in range(8)]
     first = gathered(begun(*chosen[:3]))
@@ -81,14 +81,14 @@ def test_many_letters_take_two_people_however_many_redrives_they_are_in(
     assert (second.state, second.second_because) == ("awaiting_approval", because)
     jobs.approve(second, by=zoe)
     assert second_because(source, chosen[5:6], by=oncall) == "", "two people agreed to the second"
-    jobs.cancel(first, why="Not now", by=oncall)
+    jobs.cancel(first, reason="Not now", by=oncall)
     assert second_because(source, chosen[:3] + chosen[5:6], by=oncall) == "", "what was cancelled was not sent"
 
 
 def test_what_was_sent_alone_a_day_ago_counts_no_longer(
     source: DeadLetterSource, begun: Begin, oncall: Person, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr("registry.dead_letters.actions.MANY", 4)
+    monkeypatch.setattr("registry.dead_letters.actions.SECOND_PERSON_THRESHOLD", 4)
     chosen = [made.letter(source) for _ in range(6)]
     first = driven(begun(*chosen[:3]))
     assert first.state == "finished"
@@ -100,7 +100,7 @@ def test_what_was_sent_alone_a_day_ago_counts_no_longer(
 def test_two_redrives_that_are_gathered_at_once_see_each_other(
     source: DeadLetterSource, begun: Begin, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr("registry.dead_letters.actions.MANY", 4)
+    monkeypatch.setattr("registry.dead_letters.actions.SECOND_PERSON_THRESHOLD", 4)
     chosen = [made.letter(source) for _ in range(6)]
     jobs = [begun(*chosen[:3]), begun(*chosen[3:])]
     assert [each.needs_second for each in jobs] == [False, False]
@@ -124,15 +124,15 @@ def test_a_limit_that_is_lowered_slows_a_redrive_that_runs(
 def test_redrives_to_one_topic_share_its_limit(source: DeadLetterSource, begun: Begin, oncall: Person) -> None:
     chosen = [made.letter(source) for _ in range(90)]
     first, second, third = (running(begun(*chosen[start::3], rate_per_minute=600)) for start in range(3))
-    jobs.pause(third, why="Later", by=oncall)
+    jobs.pause(third, reason="Later", by=oncall)
     shared = "Slowed to 300 a minute: payments-api allows 600, shared by 2 redrives."
     assert (pace(first), pace(second)) == ((300, shared), (300, shared))
-    jobs.cancel(first, why="The other goes before", by=oncall)
+    jobs.cancel(first, reason="The other goes before", by=oncall)
     assert pace(second) == (600, "")
 
 
 def test_a_redrive_that_shares_a_small_limit_with_many_still_moves() -> None:
-    assert leases.Share(limit=2, contract="payments-api", redrives=5).per_minute == 1
+    assert leases.RateShare(limit=2, contract="payments-api", redrives=5).per_minute == 1
 
 
 def running(job: RedriveJob) -> RedriveJob:

@@ -7,7 +7,7 @@ import pytest
 from django.urls import reverse
 
 from registry.dead_letters import actions, bulk_actions, edits, payloads, refreshing, sources
-from registry.dead_letters.brokers import Found
+from registry.dead_letters.brokers import BrokerMessage
 from registry.dead_letters.redrives import jobs, plan, returns
 from registry.dead_letters.redrives.selector import Selector
 from registry.errors import Conflict
@@ -20,7 +20,7 @@ from tests.registry.dead_letters.redrives.redriving import Begin, Stream
 
 def collect(source: DeadLetterSource, *origins: str) -> list[DeadLetter]:
     messages = [
-        Found(f"{number}-0", json.dumps(origin).encode(), (("topic_poisoned", origin),) if origin else ())
+        BrokerMessage(f"{number}-0", json.dumps(origin).encode(), (("topic_poisoned", origin),) if origin else ())
         for number, origin in enumerate(origins)
     ]
     return letters.taken(source, *messages)
@@ -71,7 +71,7 @@ def test_the_origin_is_checked_again_right_before_sending(
 
 def test_the_origin_is_read_from_an_entry_without_a_body_field(source: DeadLetterSource) -> None:
     DeadLetterSource.objects.update(place_kind="*")
-    [letter] = letters.taken(source, Found("1-0", b'{"order": "1", "topic_poisoned": "payments"}'))
+    [letter] = letters.taken(source, BrokerMessage("1-0", b'{"order": "1", "topic_poisoned": "payments"}'))
     assert letter.origin_conflict == "payments"
 
 
@@ -118,7 +118,7 @@ def test_the_plan_names_what_cannot_be_kept(
 ) -> None:
     broker = letters.broker(source.broker.environment, kind=kind)
     other = letters.source(source.integration, broker, by=oncall, topic=source.topic)
-    letters.taken(other, Found("1", b"{}", (header,), b"key"))
+    letters.taken(other, BrokerMessage("1", b"{}", (header,), b"key"))
     differences = plan.make_plan(other, Selector(), by=oncall).differences
     assert [entry.letters for entry in differences if entry.text.startswith(difference)] == [1]
 
@@ -142,14 +142,14 @@ def test_a_presumably_resolved_message_is_reopened_and_sent_again(
 
 def test_a_late_report_resolves_a_reopened_message(presumed: DeadLetter, oncall: Person) -> None:
     source = presumed.source
-    actions.reopen(source, [presumed.pk], why="Its consumer was down", by=oncall)
+    actions.reopen(source, [presumed.pk], reason="Its consumer was down", by=oncall)
     assert returns.resolve(source.integration, [presumed.redrive_attempts.get().pk]) == 1
     assert redriving.states(source) == ["resolved"]
 
 
 def test_a_message_without_content_is_not_reopened(presumed: DeadLetter, oncall: Person) -> None:
     source = presumed.source
-    payloads.forget([presumed.pk])
-    assert bulk_actions.look(source, source.letters.all(), "reopen", by=oncall).count == 0
+    payloads.delete([presumed.pk])
+    assert bulk_actions.build_preview(source, source.letters.all(), "reopen", by=oncall).count == 0
     with pytest.raises(Conflict, match="The content was deleted"):
-        actions.reopen(source, [presumed.pk], why="Its consumer was down", by=oncall)
+        actions.reopen(source, [presumed.pk], reason="Its consumer was down", by=oncall)

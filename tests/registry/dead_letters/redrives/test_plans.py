@@ -10,8 +10,8 @@ from django.test.utils import CaptureQueriesContext
 from django.utils import timezone
 
 from registry.dead_letters import payloads
-from registry.dead_letters.redrives.plan import Forbidden, Overtaken, make_plan, second_because
-from registry.dead_letters.redrives.route import route_of
+from registry.dead_letters.redrives.plan import Forbidden, Overtaken, explain_second_person, make_plan
+from registry.dead_letters.redrives.route import load_route
 from registry.dead_letters.redrives.selector import Selector
 from registry.errors import Invalid, NotAllowed
 from registry.models import DeadLetter, DeadLetterSource, Integration, PayloadEdit, Person, Release
@@ -92,7 +92,7 @@ def test_what_is_left_out_counts_for_nothing_else(source: DeadLetterSource, onca
 
 
 def edited(letter: DeadLetter, problem: str | None, *, by: Person) -> None:
-    kept = payloads.closed(letter, b"{}", ())
+    kept = payloads.encrypt_edit(letter, b"{}", ())
     at = {"by": by, "at": timezone.now(), "reason": "Mended", "wire_id": letter.wire_id}
     PayloadEdit.objects.create(letter=letter, schema_problem=problem, **at, **kept)
 
@@ -129,19 +129,19 @@ def test_a_plan_that_takes_too_long_is_given_up_with_a_word_of_how_to_ask(
 
 
 def test_a_plan_needs_the_second_by_what_it_holds(source: DeadLetterSource, oncall: Person) -> None:
-    route = route_of(source)
-    assert second_because(route, 100, 0, by=oncall) == ""
-    many = second_because(route, 101, 2, by=oncall)
+    route = load_route(source)
+    assert explain_second_person(route, 100, 0, by=oncall) == ""
+    many = explain_second_person(route, 101, 2, by=oncall)
     assert many == "101 messages are more than 100; 2 of them are edited"
     source.integration.criticality = "critical"
-    assert second_because(route, 1, 0, by=oncall) == "Orders to payments is critical"
+    assert explain_second_person(route, 1, 0, by=oncall) == "Orders to payments is critical"
 
 
 def test_an_override_of_the_rate_counts(source: DeadLetterSource, oncall: Person) -> None:
     patch = {"contracts": {"payments-api": {"rate_limit": {"requests_per_minute": 120}}}}
     place = source.broker.environment
     overrides.begin(source.integration, place, patch=patch, reason="Overload", by=oncall)
-    assert route_of(source).rate_per_minute == 60
+    assert load_route(source).rate_per_minute == 60
 
 
 def test_an_open_breaker_is_told(source: DeadLetterSource, oncall: Person) -> None:
@@ -185,9 +185,9 @@ FAILURES = {
 
 def test_what_failed_is_told_by_its_words(source: DeadLetterSource, oncall: Person) -> None:
     letters = {made.letter(source, error_class=name, message=words).pk: (name, words) for name, words in FAILURES}
-    route = route_of(source)
-    read: Any = source.letters.annotate(**route.failures())
-    told = {letters[each.pk]: route.clause(each.failed_status, each.failed_code) for each in read}
+    route = load_route(source)
+    read: Any = source.letters.annotate(**route.build_failure_annotations())
+    told = {letters[each.pk]: route.find_forbidding_clause(each.failed_status, each.failed_code) for each in read}
     assert {case: clause is not None for case, clause in told.items()} == FAILURES
 
 
@@ -205,9 +205,9 @@ def test_a_selector_is_kept_and_read_again(source: DeadLetterSource) -> None:
         {"letters": (wanted.pk,)},
     ]
     for given in choices:
-        assert list(Selector(**given).of(source)) == [wanted]
-    assert Selector(since=now).of(source).count() == 2
-    assert Selector(until=now).of(source).count() == 0
+        assert list(Selector(**given).select(source)) == [wanted]
+    assert Selector(since=now).select(source).count() == 2
+    assert Selector(until=now).select(source).count() == 0
 
 
 def test_a_plan_costs_the_same_for_many(source: DeadLetterSource, oncall: Person) -> None:

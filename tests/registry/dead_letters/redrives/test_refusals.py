@@ -87,7 +87,7 @@ def test_a_letter_that_cannot_be_carried_is_open_again_and_stops_no_other(
     assert states(source) == ["open", *["presumed_resolved"] * 7, "open", *["presumed_resolved"] * 7]
     refused = [note for state, note in told(source) if state == "refused"]
     assert [why in each for each in refused] == [True, True]
-    counts = jobs.progress(job)
+    counts = jobs.get_progress(job)
     assert (counts.sent, counts.refused, counts.uncertain) == (14, 2, 0)
     assert RedriveAttempt.objects.count() == 16, "each was tried once"
     assert lying(source, topic) == 14
@@ -138,7 +138,7 @@ def test_what_a_full_queue_does_not_take_is_open_again_and_goes_once_there_is_ro
     assert states(source) == ["presumed_resolved", "presumed_resolved", "open", "queued"]
     assert told(source)[2] == ("refused", "RabbitMQ refused it: the queue is full or not available.")
     world.empty(topic)
-    jobs.cancel(job, why="The queue was full", by=oncall)
+    jobs.cancel(job, reason="The queue was full", by=oncall)
     assert driven(begun(*source.letters.filter(state="open"))).state == "finished"
     assert (states(source), lying(source, topic)) == (["presumed_resolved"] * 4, 2)
 

@@ -12,7 +12,7 @@ from registry.dead_letters.brokers import Broker
 from registry.dead_letters.redrives import jobs, sending, settling, waves
 from registry.dead_letters.redrives.claiming import Claim
 from registry.dead_letters.redrives.leases import Lease
-from registry.dead_letters.redrives.settling import Told
+from registry.dead_letters.redrives.settling import SendResult
 from registry.models import (
     DeadLetter,
     DeadLetterSource,
@@ -65,7 +65,7 @@ def test_an_uncertain_letter_expires_and_holds_up_nothing(
     assert (last.was, last.became, last.why) == ("uncertain", "expired", OVER)
     assert RedriveAttempt.objects.get().state == "unknown"
     assert items(job)[0] == ("cancelled", OVER)
-    assert ledger.imbalance() == 0
+    assert ledger.count_imbalance() == 0
     assert driven(job).state == "finished"
     assert (states(source), len(stream.ids())) == (["expired", "presumed_resolved"], 2)
 
@@ -76,7 +76,7 @@ def test_one_that_is_uncertain_in_a_redrive_that_ended_expires_too(
     having(source, "resend")
     old(source)
     job = in_doubt(begun(), monkeypatch)
-    jobs.cancel(job, why="Enough", by=oncall)
+    jobs.cancel(job, reason="Enough", by=oncall)
     assert collecting.prune() == 1
     assert (states(source), items(job)) == (["expired"], [("cancelled", OVER)])
     job.refresh_from_db()
@@ -91,7 +91,7 @@ def test_what_a_worker_learns_late_of_one_that_expired_changes_nothing(
     job = begun()
     send = sending._send_all
 
-    def expired_meanwhile(broker: Broker, claims: Sequence[Claim], lease: Lease) -> list[Told]:
+    def expired_meanwhile(broker: Broker, claims: Sequence[Claim], lease: Lease) -> list[SendResult]:
         told = send(broker, claims, lease)
         freed(job)
         assert collecting.prune() == 1
@@ -113,7 +113,7 @@ def test_what_waits_in_a_redrive_that_stands_still_expires_and_with_its_last_let
     sending.advance(job.pk, seconds=0)
     RedriveJob.objects.filter(pk=job.pk).update(state=state)
     assert collecting.prune() == 1
-    assert (states(source), ledger.imbalance()) == (["expired", "queued"], 0)
+    assert (states(source), ledger.count_imbalance()) == (["expired", "queued"], 0)
     assert items(job) == [("cancelled", OVER), ("waiting", "")]
     job.refresh_from_db()
     assert job.state == state

@@ -10,9 +10,9 @@ import pytest
 from django.utils import timezone
 
 from registry.dead_letters import actions, collecting, ledger
-from registry.dead_letters.brokers import Found, Headers
+from registry.dead_letters.brokers import BrokerMessage, Headers
 from registry.dead_letters.redrives import gathering, jobs, leases, recovery, returns, sending, settling, waves
-from registry.dead_letters.redrives.returns import STRANGER, Lineage
+from registry.dead_letters.redrives.returns import NO_LINEAGE, Lineage
 from registry.errors import Conflict
 from registry.models import DeadLetter, DeadLetterSource, Person, RedriveAttempt, RedriveItem, RedriveJob
 from tests import letters as made
@@ -32,30 +32,32 @@ def headers(attempt: RedriveAttempt) -> Headers:
     return (("x-registry-attempt", str(attempt.pk)), ("x-registry-root", str(attempt.letter_id)))
 
 
-def found(attempt: RedriveAttempt, *more: tuple[str, str]) -> Found:
-    return Found("1-1", b"{}", (*headers(attempt), *more), message_id=attempt.wire_id)
+def found(attempt: RedriveAttempt, *more: tuple[str, str]) -> BrokerMessage:
+    return BrokerMessage("1-1", b"{}", (*headers(attempt), *more), message_id=attempt.wire_id)
 
 
 def test_a_letter_that_comes_back_descends_from_what_was_sent(source: DeadLetterSource, sent: RedriveAttempt) -> None:
-    lineage = returns.came_back(source, found(sent), timezone.now())
+    lineage = returns.record_return(source, found(sent), timezone.now())
     assert lineage == Lineage(sent.letter, sent.letter, 1, "")
     sent.refresh_from_db()
     sent.item.refresh_from_db()
     assert (sent.state, sent.item.came_back, states(source)) == ("returned", True, ["returned"])
-    assert returns.came_back(source, found(sent), timezone.now()).parent == sent.letter, "twice changes nothing more"
+    assert returns.record_return(source, found(sent), timezone.now()).parent == sent.letter, (
+        "twice changes nothing more"
+    )
 
 
 def test_it_is_parked_when_it_died_of_the_same_or_too_often(source: DeadLetterSource, sent: RedriveAttempt) -> None:
-    of_the_same = returns.came_back(source, found(sent), timezone.now(), group_key=sent.letter.group.key)
-    assert of_the_same.parked_why == "It failed with the same cause as before."
+    of_the_same = returns.record_return(source, found(sent), timezone.now(), group_key=sent.letter.group.key)
+    assert of_the_same.parked_reason == "It failed with the same cause as before."
     source.max_redrives = 1
-    assert returns.came_back(source, found(sent), timezone.now()).parked_why == "It was sent again once."
+    assert returns.record_return(source, found(sent), timezone.now()).parked_reason == "It was sent again once."
 
 
 def test_numbers_anybody_can_make_up_are_strangers(source: DeadLetterSource, sent: RedriveAttempt) -> None:
     for number in ("", "0", "-1", "x", "9" * 30, "1e3", "\u0661", "123456789"):
-        forged = Found("1-1", b"{}", (("x-registry-attempt", number), ("x-registry-root", str(sent.letter_id))))
-        assert returns.came_back(source, forged, timezone.now()).parent is None
+        forged = BrokerMessage("1-1", b"{}", (("x-registry-attempt", number), ("x-registry-root", str(sent.letter_id))))
+        assert returns.record_return(source, forged, timezone.now()).parent is None
     assert states(source) == ["published"]
 
 
@@ -65,14 +67,14 @@ def test_what_does_not_fit_what_was_sent_is_a_stranger_and_told_why(
     elsewhere = made.source(source.integration, source.broker)
     other_root = replace(found(sent), headers=(headers(sent)[0], ("x-registry-root", "7")))
     told = [
-        returns.came_back(elsewhere, found(sent), timezone.now()),
-        returns.came_back(source, other_root, timezone.now()),
+        returns.record_return(elsewhere, found(sent), timezone.now()),
+        returns.record_return(source, other_root, timezone.now()),
     ]
     assert told == [
-        Lineage(told="Its headers name a redrive attempt that does not exist for this source."),
-        Lineage(told="Its headers name a redrive attempt of another message."),
+        Lineage(ignored_reason="Its headers name a redrive attempt that does not exist for this source."),
+        Lineage(ignored_reason="Its headers name a redrive attempt of another message."),
     ]
-    assert returns.came_back(source, Found("1-1", b"{}"), timezone.now()) == STRANGER
+    assert returns.record_return(source, BrokerMessage("1-1", b"{}"), timezone.now()) == NO_LINEAGE
     assert states(source) == ["published"]
 
 
@@ -81,9 +83,9 @@ def test_one_may_come_back_before_its_confirmation_is_written_down(
 ) -> None:
     settle = settling.settle
 
-    def late(told: list[settling.Told]) -> None:
+    def late(told: list[settling.SendResult]) -> None:
         attempt = told[0].claim.attempt
-        returns.came_back(source, found(attempt), timezone.now())
+        returns.record_return(source, found(attempt), timezone.now())
         settle(told)
 
     made.letter(source)
@@ -101,9 +103,9 @@ def test_what_comes_back_arrived_whatever_was_known_of_it(
     monkeypatch.setattr(settling, "settle", dies)
     with pytest.raises(Killed):
         sending.advance(job.pk)
-    recovery.sweep(at=timezone.now() + timedelta(days=1))
+    recovery.expire_attempts(at=timezone.now() + timedelta(days=1))
     assert states(source) == ["uncertain"]
-    returns.came_back(source, found(RedriveAttempt.objects.get()), timezone.now())
+    returns.record_return(source, found(RedriveAttempt.objects.get()), timezone.now())
     assert states(source) == ["returned"]
     assert RedriveItem.objects.get().state == "sent"
 
@@ -115,7 +117,7 @@ def test_any_that_comes_back_stops_the_first_waves(
         made.letter(source)
     job = begun()
     sending.advance(job.pk)
-    returns.came_back(source, found(RedriveAttempt.objects.get()), timezone.now())
+    returns.record_return(source, found(RedriveAttempt.objects.get()), timezone.now())
     job = driven(job)
     assert (job.state, job.paused_because) == ("paused", "The last message failed again.")
     jobs.resume(job, by=oncall)
@@ -132,14 +134,14 @@ def test_more_than_a_share_that_comes_back_stops_the_rest(source: DeadLetterSour
         RedriveItem.objects.filter(pk=item.pk).update(settled_at=now + timedelta(seconds=place))
     came = RedriveItem.objects.filter(letter__in=chosen[10:15])
     came.update(came_back=True)
-    assert waves.too_many_back(job) == "Of the last 15 messages 5 failed again."
+    assert waves.find_stop_reason(job) == "Of the last 15 messages 5 failed again."
     RedriveItem.objects.filter(letter=chosen[59]).update(came_back=True)
     came.filter(letter__in=chosen[10:11]).update(came_back=False)
-    assert waves.too_many_back(job) == "", "5 of the last 50 are 10 per cent"
+    assert waves.find_stop_reason(job) == "", "5 of the last 50 are 10 per cent"
     RedriveItem.objects.filter(letter=chosen[58]).update(came_back=True)
-    assert waves.too_many_back(job) == "Of the last 50 messages 6 failed again."
+    assert waves.find_stop_reason(job) == "Of the last 50 messages 6 failed again."
     job.resumed_at = now + timedelta(seconds=100)
-    assert waves.too_many_back(job) == "", "somebody looked at those"
+    assert waves.find_stop_reason(job) == "", "somebody looked at those"
 
 
 def test_an_attempts_number_cannot_be_guessed(source: DeadLetterSource, stream: Stream, begun: Begin) -> None:
@@ -168,9 +170,9 @@ def test_a_consumer_may_say_so_before_its_confirmation_is_written_down(
 ) -> None:
     settle = settling.settle
 
-    def late(told: list[settling.Told]) -> None:
+    def late(told: list[settling.SendResult]) -> None:
         assert returns.resolve(source.integration, [each.claim.attempt.pk for each in told]) == len(told)
-        assert ledger.imbalance() == 0
+        assert ledger.count_imbalance() == 0
         settle(told)
 
     first, second = made.letter(source, key=b"same"), made.letter(source, key=b"same")
@@ -203,7 +205,7 @@ def test_what_its_consumer_reported_needs_no_worker_to_say_so_and_holds_up_nothi
         with pytest.raises(Killed):
             sending.advance(job.pk)
     assert returns.resolve(source.integration, [RedriveAttempt.objects.get().pk]) == 1
-    assert recovery.sweep(at=over()) == 0
+    assert recovery.expire_attempts(at=over()) == 0
     assert driven(freed(job)).state == "finished"
     assert (states(source), len(stream.ids())) == (["resolved", "presumed_resolved"], 2)
 
@@ -223,10 +225,10 @@ def test_what_becomes_of_a_later_attempt_changes_nothing_once_an_earlier_one_is_
     freed(job)
     settle = settling.settle
 
-    def late(told: list[settling.Told]) -> None:
+    def late(told: list[settling.SendResult]) -> None:
         assert returns.resolve(source.integration, [earlier.pk]) == 1
-        assert ledger.imbalance() == 0
-        settle([replace(each, known=settling.Known(known), why="") for each in told])
+        assert ledger.count_imbalance() == 0
+        settle([replace(each, known=settling.AttemptOutcome(known), why="") for each in told])
 
     monkeypatch.setattr(settling, "settle", late)
     sending.advance(job.pk)
@@ -252,7 +254,7 @@ def test_a_letter_comes_back_by_the_harvest(
     back = source.letters.get(parent=letter)
     assert (back.root, back.redrive_count, back.state, back.wire_id) == (letter, 1, "open", letter.wire_id)
     assert states(source) == ["returned", "open"]
-    assert jobs.progress(job).came_back == 1
+    assert jobs.get_progress(job).came_back == 1
     again = driven(begun(back))
     assert (again.state, stream.messages()[1]["x-registry-no"]) == ("finished", "2")
     assert stream.messages()[1]["x-registry-root"] == str(letter.pk)
@@ -275,8 +277,8 @@ def said_not_to_have_arrived(
                 sending.advance(job.pk)
         freed(job)
         if cancelled:
-            jobs.cancel(job, why="Enough", by=oncall)
-        actions.settle_uncertain(source.letters.get(), arrived=False, why="I did not see it", by=oncall)
+            jobs.cancel(job, reason="Enough", by=oncall)
+        actions.settle_uncertain(source.letters.get(), arrived=False, reason="I did not see it", by=oncall)
         assert states(source) == ["open" if cancelled else "queued"]
         return job
 
@@ -296,7 +298,7 @@ def test_what_was_said_not_to_have_arrived_and_comes_back_is_not_sent_again(
     cancelled: bool,
 ) -> None:
     job = said_not_to_have_arrived(cancelled=cancelled)
-    assert returns.came_back(source, found(RedriveAttempt.objects.get()), timezone.now()).parent
+    assert returns.record_return(source, found(RedriveAttempt.objects.get()), timezone.now()).parent
     assert steps(source)[-2:] == ["uncertain", "returned"]
     item = RedriveItem.objects.get()
     assert (item.state, item.came_back) == ("refused" if cancelled else "sent", True)
@@ -382,9 +384,9 @@ def test_none_is_presumed_done_before_somebody_would_have_seen_it_come_back(
     at = DeadLetter.objects.get().moved_at
     for read in (None, at + timedelta(seconds=source.returns_within_seconds - 1)):
         read_through(read)
-        assert recovery.presume(at=over()) == 0
+        assert recovery.presume_resolved(at=over()) == 0
     read_through(at + timedelta(seconds=source.returns_within_seconds))
-    assert recovery.presume(at=over()) == 1
+    assert recovery.presume_resolved(at=over()) == 1
     assert DeadLetter.objects.get().why == "It did not fail again."
 
 
@@ -392,8 +394,8 @@ def test_where_nobody_reads_any_more_letters_stay_sent_until_their_retention_is_
     source: DeadLetterSource, sent: RedriveAttempt
 ) -> None:
     DeadLetterSource.objects.update(is_active=False, read_through_at=None)
-    assert recovery.presume(at=over(days=source.retention_days - 1)) == 0
-    assert recovery.presume(at=over(days=source.retention_days)) == 1
+    assert recovery.presume_resolved(at=over(days=source.retention_days - 1)) == 0
+    assert recovery.presume_resolved(at=over(days=source.retention_days)) == 1
     assert DeadLetter.objects.get().why == "Its retention period ended before its dead letters were read again."
 
 

@@ -82,7 +82,7 @@ def test_many_go_in_waves(source: DeadLetterSource, stream: Stream, begun: Begin
     while RedriveJob.objects.needing_worker().exists():
         sending.advance(job.pk)
         counts.append(len(stream.ids()))
-        recovery.presume(at=timezone.now() + timedelta(seconds=2))
+        recovery.presume_resolved(at=timezone.now() + timedelta(seconds=2))
     assert sorted(set(counts)) == [1, 11, 20]
     assert stream.ids() == [each.wire_id for each in letters]
 
@@ -94,18 +94,18 @@ def test_what_waits_is_open_again_when_a_redrive_is_cancelled(
         made.letter(source)
     job = begun()
     assert sending.advance(job.pk) == 1
-    jobs.pause(job, why="Something looks odd", by=oncall)
+    jobs.pause(job, reason="Something looks odd", by=oncall)
     assert sending.advance(job.pk) == 0
-    jobs.cancel(job, why="It was odd", by=oncall)
+    jobs.cancel(job, reason="It was odd", by=oncall)
     assert states(source) == ["published", "open", "open"]
-    told = jobs.progress(job)
+    told = jobs.get_progress(job)
     assert (told.total, told.sent, told.cancelled, told.waiting, told.percent) == (3, 1, 2, 0, 100)
     last = source.letters.get(state="published").moved_at
-    assert jobs.may_return_until(job) == last + timedelta(seconds=source.returns_within_seconds)
+    assert jobs.get_return_deadline(job) == last + timedelta(seconds=source.returns_within_seconds)
     assert driven(begun()).state == "finished"
     # Messages of another redrive don't count.
-    told = jobs.progress(job)
-    assert (told.resolved, told.presumed_resolved, jobs.may_return_until(job)) == (0, 1, None)
+    told = jobs.get_progress(job)
+    assert (told.resolved, told.presumed_resolved, jobs.get_return_deadline(job)) == (0, 1, None)
 
 
 def test_a_redrive_that_needs_two_waits_for_the_second(
@@ -162,7 +162,7 @@ def test_the_oldest_letter_of_a_key_goes_first_and_one_that_is_uncertain_holds_t
     job = driven(job)
     assert stream.ids() == [early.wire_id, other.wire_id]
     assert job.trouble == "Needs a decision: it is unknown whether 1 message was delivered."
-    actions.settle_uncertain(early, arrived=False, why="Not in the topic", by=oncall)
+    actions.settle_uncertain(early, arrived=False, reason="Not in the topic", by=oncall)
     item.refresh_from_db()
     assert (states(source), item.state) == (["queued", "queued", "presumed_resolved"], "waiting")
     assert driven(job).state == "finished"
@@ -212,8 +212,8 @@ def test_one_that_did_not_arrive_is_open_where_its_redrive_has_ended(
         patch.setattr(sending, "_send_all", dies)
         with pytest.raises(Killed):
             sending.advance(job.pk)
-    jobs.cancel(freed(job), why="Enough", by=oncall)
-    actions.settle_uncertain(early, arrived=False, why="Not in the topic", by=oncall)
+    jobs.cancel(freed(job), reason="Enough", by=oncall)
+    actions.settle_uncertain(early, arrived=False, reason="Not in the topic", by=oncall)
     assert states(source) == ["open", "open"]
     behind = driven(begun(late))
     assert (behind.state, stream.ids(), states(source)) == ("finished", [], ["open", "open"])
@@ -222,7 +222,7 @@ def test_one_that_did_not_arrive_is_open_where_its_redrive_has_ended(
         "skipped",
         f"Message {early.pk} of the same key is older, was refused, and is open.",
     )
-    actions.archive(source, [early.pk], why="Not needed any more", by=oncall)
+    actions.archive(source, [early.pk], reason="Not needed any more", by=oncall)
     assert driven(begun(late)).state == "finished"
     assert stream.ids() == [late.wire_id]
 
@@ -264,7 +264,7 @@ def test_an_earlier_redrive_waits_for_an_older_letter_of_a_later_one(
     first, second = gathered(begun(young)), gathered(begun(old))
     with django_assert_num_queries(1):
         # Between two queries, the older message could change its state and be missed by both.
-        found = claiming._others(first, {"order-1"})
+        found = claiming._load_blockers(first, {"order-1"})
     assert list(found.waiting.values()) == [(old.died_at, old.pk)]
     assert driven(first).trouble == "Waiting for older messages with the same keys."
     assert driven(second).state == driven(first).state == "finished"
@@ -334,10 +334,10 @@ def test_a_topic_the_design_no_longer_names_is_not_sent_to(
 def test_the_same_key_is_the_same_redrive(source: DeadLetterSource, oncall: Person) -> None:
     first, second = made.letter(source), made.letter(source)
     given: dict[str, Any] = {"reason": "Again", "idempotency_key": "once", "by": oncall}
-    job = jobs.draft(source, {"letters": [first.pk]}, **given)
-    assert jobs.draft(source, Selector(letters=(first.pk,)), **given) == job
+    job = jobs.create_draft(source, {"letters": [first.pk]}, **given)
+    assert jobs.create_draft(source, Selector(letters=(first.pk,)), **given) == job
     with pytest.raises(Conflict, match="used for another redrive"):
-        jobs.draft(source, {"letters": [second.pk]}, **given)
+        jobs.create_draft(source, {"letters": [second.pk]}, **given)
     assert RedriveJob.objects.count() == 1
 
 
@@ -345,24 +345,24 @@ def test_a_redrive_is_refused_with_what_is_wrong(source: DeadLetterSource, oncal
     letter = made.letter(source)
     given: dict[str, Any] = {"reason": "Again", "idempotency_key": "once"}
     with pytest.raises(NotAllowed):
-        jobs.draft(source, {"letters": [letter.pk]}, **given, by=mallory)
+        jobs.create_draft(source, {"letters": [letter.pk]}, **given, by=mallory)
     with pytest.raises(Invalid) as refused:
-        jobs.draft(source, {}, reason="", idempotency_key="", rate_per_minute=601, stop_percent=0, by=oncall)
+        jobs.create_draft(source, {}, reason="", idempotency_key="", rate_per_minute=601, stop_percent=0, by=oncall)
     assert [each.path for each in refused.value.problems] == [
         *("reason", "idempotency_key", "stop_percent", "rate_per_minute")
     ]
     for selector in ({"letters": ["1"]}, {"group": "x"}, {"since": "yesterday"}, {"sql": "1"}):
         with pytest.raises(Invalid):
-            jobs.draft(source, selector, **given, by=oncall)
-    actions.archive(source, [letter.pk], why="Old", by=oncall)
+            jobs.create_draft(source, selector, **given, by=oncall)
+    actions.archive(source, [letter.pk], reason="Old", by=oncall)
     with pytest.raises(Conflict, match=re.escape("None of these messages is open.")):
-        jobs.draft(source, {"letters": [letter.pk]}, **given, by=oncall)
+        jobs.create_draft(source, {"letters": [letter.pk]}, **given, by=oncall)
 
 
 def test_only_who_drafted_it_begins_it(source: DeadLetterSource, oncall: Person, cora: Person) -> None:
     cora.groups.add(landscape.group_of("on-call"))
     letter = made.letter(source)
-    job = jobs.draft(source, {"letters": [letter.pk]}, reason="Again", idempotency_key="once", by=oncall)
+    job = jobs.create_draft(source, {"letters": [letter.pk]}, reason="Again", idempotency_key="once", by=oncall)
     with pytest.raises(NotAllowed, match="Only the person who drafted"):
         jobs.start(job, by=cora)
     jobs.start(job, by=oncall)
@@ -382,6 +382,6 @@ def test_one_bell_moves_every_redrive(source: DeadLetterSource, stream: Stream, 
 def test_what_does_not_come_back_is_presumed_done(source: DeadLetterSource, begun: Begin) -> None:
     letter = made.letter(source)
     sending.advance(begun(letter).pk)
-    assert recovery.presume() == 0
-    assert recovery.presume(at=timezone.now() + timedelta(seconds=source.returns_within_seconds + 1)) == 1
+    assert recovery.presume_resolved() == 0
+    assert recovery.presume_resolved(at=timezone.now() + timedelta(seconds=source.returns_within_seconds + 1)) == 1
     assert states(source) == ["presumed_resolved"]

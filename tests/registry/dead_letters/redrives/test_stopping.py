@@ -40,12 +40,12 @@ def test_one_that_failed_is_found_without_reading_what_was_sent(job: RedriveJob,
     without_guards(
         f"UPDATE registry_redriveitem SET came_back = true WHERE job_id = {job.pk} AND position = {25000 - nth}"
     )
-    assert waves.too_many_back(job) == ""
+    assert waves.find_stop_reason(job) == ""
     assert rows_read(job) <= 1 + job.stop_window
 
 
 def test_where_none_failed_nothing_is_read(job: RedriveJob) -> None:
-    assert waves.too_many_back(job) == ""
+    assert waves.find_stop_reason(job) == ""
     assert rows_read(job) == 0
 
 
@@ -53,19 +53,22 @@ def test_what_was_refused_for_what_it_is_is_not_counted(job: RedriveJob) -> None
     change = f"UPDATE registry_redriveitem SET {{}} WHERE job_id = {job.pk} AND position"
     without_guards(change.format("state = 'refused', is_unfit = true") + " > 24900")
     without_guards(change.format("came_back = true") + " BETWEEN 24891 AND 24896")
-    assert waves.too_many_back(job) == "Of the last 50 messages 6 failed again."
+    assert waves.find_stop_reason(job) == "Of the last 50 messages 6 failed again."
 
 
 def test_it_says_in_words_what_stopped_it() -> None:
-    assert waves.stopped_by(1, back=1, refused=0) == "The last message failed again."
-    assert waves.stopped_by(1, back=0, refused=1) == "The last message was refused."
-    assert waves.stopped_by(11, back=2, refused=1) == "Of the last 11 messages 2 failed again and 1 was refused."
+    assert waves.describe_failures(1, returned_count=1, refused_count=0) == "The last message failed again."
+    assert waves.describe_failures(1, returned_count=0, refused_count=1) == "The last message was refused."
+    assert (
+        waves.describe_failures(11, returned_count=2, refused_count=1)
+        == "Of the last 11 messages 2 failed again and 1 was refused."
+    )
 
 
 def rows_read(job: RedriveJob) -> int:
     """Return the number of rows that all statements of the check read, including those that were filtered out."""
     with CaptureQueriesContext(connection) as captured:
-        waves.too_many_back(job)
+        waves.find_stop_reason(job)
     read = 0
     with connection.cursor() as cursor:
         for statement in [each["sql"] for each in captured]:

@@ -166,4 +166,4 @@ def test_draft_that_lowers_the_criticality_does_not_remove_the_second_person(dra
     revisions.save(lowered, landscape.document(), by=ann, if_match=lowered.etag)
     source = letters.source(Integration.objects.get(), letters.broker(catalog.environments["production"]))
     assert source.integration.criticality == "low"
-    assert actions.needs_second(source, 1, by=ann) == "Orders to payments is critical"
+    assert actions.explain_second_person(source, 1, by=ann) == "Orders to payments is critical"
