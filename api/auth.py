@@ -39,7 +39,7 @@ class TokenAuthentication(BaseAuthentication):
         header = request.headers.get("Authorization")
         if header is None:
             return None
-        with scoping.lifted():
+        with scoping.lift_limits():
             token = tokens.find(presented(header))
         if token is None:
             raise AuthenticationFailed("This token is unknown, expired or revoked.")

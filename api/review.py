@@ -41,7 +41,12 @@ class Verify(Endpoint):
 def keys(request: HttpRequest) -> JsonResponse:
     """Return the public Ed25519 keys by ID, as 64 hex digits, the current one first. They are public by design."""
     return JsonResponse(
-        {"keys": [{"id": key_id, "algorithm": "Ed25519", "key": key} for key_id, key in signing.public_keys().items()]},
+        {
+            "keys": [
+                {"id": key_id, "algorithm": "Ed25519", "key": key}
+                for key_id, key in signing.export_public_keys().items()
+            ]
+        },
         headers={"Cache-Control": "public, max-age=300", "Access-Control-Allow-Origin": "*"},
     )
 

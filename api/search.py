@@ -32,7 +32,7 @@ class Search(Endpoint):
         """
         wanted = query_params.of(request, {"q": (), "size": ()})
         size = query_params.size(wanted["size"], default=finder.PER_KIND, limit=finder.MAX_OF_ONE_KIND)
-        answer = finder.find(question.read(wanted["q"]), by=person(request), per_kind=size)
+        answer = finder.find(question.parse(wanted["q"]), by=person(request), per_kind=size)
         return said(
             shapes.SearchAnswer(
                 groups=[shapes.Hits.model_validate(_group(each)) for each in answer.groups],

@@ -16,7 +16,7 @@ IN_DIALOG = 3
 
 def search(request: PageRequest) -> HttpResponse:
     part = request.htmx.target or ""
-    asked = question.read(request.GET.get("q", ""))
+    asked = question.parse(request.GET.get("q", ""))
     by = signed_in(request)
     per_kind = IN_DIALOG if part == "jump-found" else finder.PER_KIND
     context = {

@@ -35,7 +35,7 @@ def integrations(request: PageRequest, format: str) -> HttpResponseBase:  # noqa
     if chosen := request.GET.getlist("chosen")[:MAX_CHOSEN]:
         found = found.filter(slug__in=[each.replace("\x00", "") for each in chosen])
     rows = found.with_tags().with_sides().order_by(asked.field, "id").values(*COLUMNS)
-    return write("integrations", map(_integration, streaming.each(rows)))
+    return write("integrations", map(_integration, streaming.iterate(rows)))
 
 
 def writer_of(request: PageRequest, format: str, what: str) -> Callable[[str, Iterator[Row]], HttpResponseBase]:  # noqa: A002

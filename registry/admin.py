@@ -22,7 +22,7 @@ admin.site.unregister(Group)
 admin.site.unregister([EmailAddress, SocialAccount, SocialApp, SocialToken])
 
 
-class LookOnly(admin.ModelAdmin):  # type: ignore[type-arg]
+class ReadOnlyAdmin(admin.ModelAdmin):  # type: ignore[type-arg]
     """Displays rows without allowing changes. The database refuses most of them anyway."""
 
     def has_add_permission(self, request: HttpRequest, obj: models.Model | None = None) -> bool:
@@ -35,13 +35,13 @@ class LookOnly(admin.ModelAdmin):  # type: ignore[type-arg]
         return False
 
 
-class Told:
+class AuditedAdminMixin:
     """Records an audit event for each change in the admin."""
 
     def save_model(self, request: HttpRequest, row: Any, form: Any, change: bool) -> None:
         # Lock the users, so that their right to sign can't change while they are signing.
-        held = row.user_set.values_list("pk", flat=True) if isinstance(row, Group) and change else [row.pk]
-        locks.lock_people(key for key in held if key)
+        user_ids = row.user_set.values_list("pk", flat=True) if isinstance(row, Group) and change else [row.pk]
+        locks.lock_people(key for key in user_ids if key)
         super().save_model(request, row, form, change)  # type: ignore[misc]
 
     def save_related(self, request: HttpRequest, form: Any, formsets: Any, change: bool) -> None:
@@ -54,7 +54,7 @@ class Told:
             f"{noun}.{'changed' if change else 'added'}",
             by=request.user,  # type: ignore[arg-type]
             subject=f"{noun}/{row}",
-            data={"fields": sorted(form.changed_data), "after": _rights(row)},
+            data={"fields": sorted(form.changed_data), "after": _describe_permissions(row)},
         )
 
     def has_delete_permission(self, request: HttpRequest, obj: models.Model | None = None) -> bool:
@@ -62,7 +62,7 @@ class Told:
 
 
 @admin.register(Person)
-class PersonAdmin(Told, UserAdmin):  # type: ignore[type-arg]
+class PersonAdmin(AuditedAdminMixin, UserAdmin):  # type: ignore[type-arg]
     list_display = ("username", "name", "email", "is_active")
 
     def save_model(self, request: HttpRequest, row: Any, form: Any, change: bool) -> None:
@@ -82,28 +82,28 @@ class PersonAdmin(Told, UserAdmin):  # type: ignore[type-arg]
 
 
 @admin.register(Group)
-class OurGroupAdmin(Told, GroupAdmin):
+class AuditedGroupAdmin(AuditedAdminMixin, GroupAdmin):
     pass
 
 
 @admin.register(Event)
-class EventAdmin(LookOnly):
+class EventAdmin(ReadOnlyAdmin):
     list_display = ("id", "at", "actor_name", "kind", "subject")
     list_filter = ("kind",)
     show_full_result_count = False
 
 
 @admin.register(OutboxMessage)
-class OutboxMessageAdmin(LookOnly):
+class OutboxMessageAdmin(ReadOnlyAdmin):
     list_display = ("id", "kind", "created_at", "delivered_at", "attempts", "last_error")
 
 
 @admin.register(Release, ChainHead)
-class OtherAdmin(LookOnly):
+class OtherAdmin(ReadOnlyAdmin):
     pass
 
 
-def _rights(row: models.Model) -> dict[str, Any]:
+def _describe_permissions(row: models.Model) -> dict[str, Any]:
     """Return the permissions of a user or group after the change."""
     if isinstance(row, Person):
         return {

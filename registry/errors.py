@@ -7,10 +7,10 @@ from typing import Any
 from registry.record.findings import Problem
 
 
-def kind_and_place(problem: Exception) -> tuple[str, str]:
+def locate_error(error: Exception) -> tuple[str, str]:
     """Return the type and location of an unexpected error, without its text, which may contain a password."""
-    where = traceback.extract_tb(problem.__traceback__)[-1]
-    return type(problem).__name__, f"{where.filename}:{where.lineno}"
+    frame = traceback.extract_tb(error.__traceback__)[-1]
+    return type(error).__name__, f"{frame.filename}:{frame.lineno}"
 
 
 class DomainError(Exception):

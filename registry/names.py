@@ -5,25 +5,25 @@ import unicodedata
 
 from anyascii import anyascii
 
-__all__ = ["slug", "spelled"]
+__all__ = ["slugify", "transliterate"]
 
-SILENT = ("CJK", "ARABIC", "HEBREW", "SYRIAC")
+UNSUPPORTED_SCRIPTS = ("CJK", "ARABIC", "HEBREW", "SYRIAC")
 """Scripts that can't be transliterated reliably, because their characters don't determine the pronunciation."""
 
 
-def spelled(text: str) -> str:
+def transliterate(text: str) -> str:
     """Transliterate a name: `Füllstände` to Fullstande, `Straße` to Strasse, `Заказы` to Zakazy. Return "" if that
     isn't possible.
     """
     composed = unicodedata.normalize("NFKC", text)
     if composed.isascii():
         return composed
-    if any(unicodedata.name(each, "").startswith(SILENT) for each in composed if each.isalpha()):
+    if any(unicodedata.name(char, "").startswith(UNSUPPORTED_SCRIPTS) for char in composed if char.isalpha()):
         return ""
-    return "".join(anyascii(each) if each.isalpha() else each for each in composed)
+    return "".join(anyascii(char) if char.isalpha() else char for char in composed)
 
 
-def slug(text: str, *, max_length: int = 100) -> str:
+def slugify(text: str, *, max_length: int = 100) -> str:
     """Create a slug: fullstande-to-koln from `Füllstände → Köln`. Return "" if that isn't possible."""
-    plain = re.sub("[^a-z0-9]+", "-", spelled(text.replace("→", " to ")).lower())
-    return plain.strip("-")[:max_length].strip("-")
+    hyphenated = re.sub("[^a-z0-9]+", "-", transliterate(text.replace("→", " to ")).lower())
+    return hyphenated.strip("-")[:max_length].strip("-")

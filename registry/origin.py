@@ -12,5 +12,5 @@ class Origin:
     request_id: str = ""
 
 
-NOWHERE = Origin()
-current: ContextVar[Origin] = ContextVar("origin", default=NOWHERE)
+NO_ORIGIN = Origin()
+current: ContextVar[Origin] = ContextVar("origin", default=NO_ORIGIN)

@@ -13,24 +13,24 @@ from urllib.parse import urlsplit
 import httpcore
 
 TIMEOUT_S = 15.0
-MAX_ANSWER_SIZE = 64_000
+MAX_RESPONSE_SIZE = 64_000
 Network = ipaddress.IPv4Network | ipaddress.IPv6Network
-WRAPPING = (ipaddress.IPv6Network("64:ff9b::/96"), ipaddress.IPv6Network("::/96"))
+IPV4_EMBEDDING_NETWORKS = (ipaddress.IPv6Network("64:ff9b::/96"), ipaddress.IPv6Network("::/96"))
 """NAT64 (RFC 6052) and IPv4-compatible addresses (RFC 4291)."""
-INSIDE = (ipaddress.IPv6Network("64:ff9b:1::/48"), ipaddress.IPv6Network("fec0::/10"))
+INTERNAL_NETWORKS = (ipaddress.IPv6Network("64:ff9b:1::/48"), ipaddress.IPv6Network("fec0::/10"))
 """Local-use NAT64 addresses (RFC 8215), and the deprecated site-local addresses (RFC 3879)."""
 
 
-class Refused(Exception):
+class BlockedAddressError(Exception):
     """Connecting to the address isn't allowed. The message says why."""
 
 
-class Failed(Exception):
+class RequestError(Exception):
     """There was no valid response. The message says what happened."""
 
 
 @dataclass(frozen=True, slots=True)
-class Answer:
+class Response:
     """An HTTP response."""
 
     status: int
@@ -56,7 +56,7 @@ def check_url(url: str, allowed: Iterable[Network] = ()) -> str:
     return ""
 
 
-def post(url: str, body: bytes, headers: Mapping[str, str], *, allowed: Iterable[Network] = ()) -> Answer:
+def post(url: str, body: bytes, headers: Mapping[str, str], *, allowed: Iterable[Network] = ()) -> Response:
     """Send a POST request, as `send` does."""
     return send("POST", url, body, headers, allowed=allowed)
 
@@ -70,38 +70,38 @@ def send(
     allowed: Iterable[Network] = (),
     timeout_s: float | None = None,
     tls: ssl.SSLContext | None = None,
-    max_size: int = MAX_ANSWER_SIZE,
+    max_size: int = MAX_RESPONSE_SIZE,
     ends_at: float = math.inf,
-) -> Answer:
+) -> Response:
     """Send a request. Doesn't follow redirects, and only connects to public addresses or to `allowed` networks.
 
     Raises Refused or Failed, also if the body still arrives at the monotonic time `ends_at`.
     """
-    backend = _Guarded(tuple(allowed))
+    backend = _GuardedBackend(tuple(allowed))
     timeout = dict.fromkeys(("connect", "read", "write", "pool"), timeout_s or TIMEOUT_S)
     with httpcore.ConnectionPool(ssl_context=tls, network_backend=backend, retries=0, max_connections=1) as pool:
         try:
             with pool.stream(
                 method, url, headers=list(headers.items()), content=body, extensions={"timeout": timeout}
             ) as response:
-                asked_for = [value for name, value in response.headers if name.lower() == b"retry-after"]
-                return Answer(
+                retry_after = [value for name, value in response.headers if name.lower() == b"retry-after"]
+                return Response(
                     response.status,
-                    _some(response.iter_stream(), max_size, ends_at),
-                    b"".join(asked_for).decode("latin-1"),
+                    _read_limited(response.iter_stream(), max_size, ends_at),
+                    b"".join(retry_after).decode("latin-1"),
                 )
-        except Refused:
+        except BlockedAddressError:
             raise
-        except (httpcore.NetworkError, httpcore.TimeoutException, httpcore.ProtocolError, OSError, ValueError) as why:
-            raise Failed(f"{type(why).__name__}: {why}"[:500]) from None
+        except (httpcore.NetworkError, httpcore.TimeoutException, httpcore.ProtocolError, OSError, ValueError) as error:
+            raise RequestError(f"{type(error).__name__}: {error}"[:500]) from None
 
 
-class _Guarded(httpcore.NetworkBackend):
+class _GuardedBackend(httpcore.NetworkBackend):
     """Resolves a host name once, checks the addresses, and connects to exactly these."""
 
     def __init__(self, allowed: tuple[Network, ...]) -> None:
         self.allowed = allowed
-        self.real = httpcore.SyncBackend()
+        self.backend = httpcore.SyncBackend()
 
     def connect_tcp(
         self,
@@ -111,73 +111,73 @@ class _Guarded(httpcore.NetworkBackend):
         local_address: str | None = None,
         socket_options: Any = None,
     ) -> httpcore.NetworkStream:
-        address = checked_address(host, port, self.allowed)
-        return self.real.connect_tcp(address, port, timeout, local_address, socket_options)
+        address = resolve_allowed_address(host, port, self.allowed)
+        return self.backend.connect_tcp(address, port, timeout, local_address, socket_options)
 
     def connect_unix_socket(self, path: str, timeout: float | None = None, socket_options: Any = None) -> Any:
-        raise Refused("local sockets are not allowed")
+        raise BlockedAddressError("local sockets are not allowed")
 
 
-def checked_address(host: str, port: int, allowed: tuple[Network, ...]) -> str:
+def resolve_allowed_address(host: str, port: int, allowed: tuple[Network, ...]) -> str:
     """Return the address to connect to, if all addresses of the host are allowed. Raises Refused or Failed."""
-    addresses = resolved(host, port)
-    for each in addresses:
-        if not is_reachable(each, allowed):
-            raise Refused(f"{host} is at {each}, which is not a public address")
+    addresses = resolve_host(host, port)
+    for address in addresses:
+        if not is_reachable(address, allowed):
+            raise BlockedAddressError(f"{host} is at {address}, which is not a public address")
     return addresses[0]
 
 
-def resolved(host: str, port: int) -> list[str]:
+def resolve_host(host: str, port: int) -> list[str]:
     """Return the addresses of a host name, in the system's order."""
     try:
-        found = socket.getaddrinfo(host, port, type=socket.SOCK_STREAM)
-    except (OSError, UnicodeError) as why:
-        raise Failed(f"{host} has no address: {why}") from None
-    return list(dict.fromkeys(str(each[4][0]) for each in found))
+        address_infos = socket.getaddrinfo(host, port, type=socket.SOCK_STREAM)
+    except (OSError, UnicodeError) as error:
+        raise RequestError(f"{host} has no address: {error}") from None
+    return list(dict.fromkeys(str(info[4][0]) for info in address_infos))
 
 
 def is_reachable(address: str, allowed: Iterable[Network] = ()) -> bool:
     """Whether the address is public, or in a network the operator allows."""
-    place = place_of(address)
-    if place is None:
+    ip = parse_ip(address)
+    if ip is None:
         return False
-    if any(place.version == each.version and place in each for each in allowed):
+    if any(ip.version == network.version and ip in network for network in allowed):
         return True
-    return place.is_global and not place.is_multicast and not any(place in each for each in INSIDE)
+    return ip.is_global and not ip.is_multicast and not any(ip in network for network in INTERNAL_NETWORKS)
 
 
-def place_of(address: str) -> ipaddress.IPv4Address | ipaddress.IPv6Address | None:
+def parse_ip(address: str) -> ipaddress.IPv4Address | ipaddress.IPv6Address | None:
     """Return the IP address, or the IPv4 address embedded in it. Return None if the text is a host name."""
     try:
-        place = ipaddress.ip_address(address.partition("%")[0])
+        ip = ipaddress.ip_address(address.partition("%")[0])
     except ValueError:
         return None
-    if isinstance(place, ipaddress.IPv6Address):
-        return place.ipv4_mapped or place.sixtofour or (place.teredo or (None, None))[1] or _translated(place) or place
-    return place
+    if isinstance(ip, ipaddress.IPv6Address):
+        return ip.ipv4_mapped or ip.sixtofour or (ip.teredo or (None, None))[1] or _extract_ipv4(ip) or ip
+    return ip
 
 
-def _translated(place: ipaddress.IPv6Address) -> ipaddress.IPv4Address | None:
+def _extract_ipv4(ip: ipaddress.IPv6Address) -> ipaddress.IPv4Address | None:
     """Return the IPv4 address in the last 32 bits, if the prefix is one of NAT64 or of IPv4-compatible addresses."""
-    wraps = any(place in each for each in WRAPPING) and int(place) > 1
-    return ipaddress.IPv4Address(int(place) & 0xFFFF_FFFF) if wraps else None
+    wraps = any(ip in network for network in IPV4_EMBEDDING_NETWORKS) and int(ip) > 1
+    return ipaddress.IPv4Address(int(ip) & 0xFFFF_FFFF) if wraps else None
 
 
 def _is_literal_in(host: str, allowed: Iterable[Network]) -> bool:
     try:
-        place = ipaddress.ip_address(host)
+        ip = ipaddress.ip_address(host)
     except ValueError:
         return False
-    return any(place.version == each.version and place in each for each in allowed)
+    return any(ip.version == network.version and ip in network for network in allowed)
 
 
-def _some(chunks: Iterable[bytes], max_size: int, ends_at: float) -> bytes:
+def _read_limited(chunks: Iterable[bytes], max_size: int, ends_at: float) -> bytes:
     """Return the beginning of a response. The rest isn't read."""
-    kept = bytearray()
+    body = bytearray()
     for chunk in chunks:
-        kept += chunk
-        if len(kept) >= max_size:
+        body += chunk
+        if len(body) >= max_size:
             break
         if time.monotonic() > ends_at:
-            raise Failed("the response takes too long")
-    return bytes(kept[:max_size])
+            raise RequestError("the response takes too long")
+    return bytes(body[:max_size])

@@ -6,7 +6,7 @@ from email.utils import parsedate_to_datetime
 MAX_SECONDS = 10**9
 
 
-def read(value: str, now: datetime) -> timedelta:
+def parse(value: str, now: datetime) -> timedelta:
     """Return how long to wait, or zero if the value is missing or invalid."""
     text = value.strip()
     if text.isascii() and text.isdigit():

@@ -15,43 +15,43 @@ LETTERS, WEBHOOKS, ACCOUNTS = "letters", "webhooks", "accounts"
 SOURCES = "followed sources"
 
 
-class Unsealed(Exception):
+class DecryptionError(Exception):
     """The data was encrypted with another SECRET_KEY, or was modified."""
 
 
-def new_key() -> bytes:
+def generate_key() -> bytes:
     """Return a new, encrypted key for a source."""
-    return box(LETTERS).encrypt(AESGCM.generate_key(bit_length=256))
+    return get_cipher(LETTERS).encrypt(AESGCM.generate_key(bit_length=256))
 
 
-class Seal:
+class SourceCipher:
     """Encrypts and decrypts with the key of one source. `about` binds the data to the object it belongs to."""
 
     def __init__(self, sealed_key: bytes | memoryview) -> None:
         try:
-            key = box(LETTERS).decrypt(bytes(sealed_key))
+            key = get_cipher(LETTERS).decrypt(bytes(sealed_key))
         except InvalidToken:
-            raise Unsealed("The key was encrypted with a different SECRET_KEY.") from None
+            raise DecryptionError("The key was encrypted with a different SECRET_KEY.") from None
         self._cipher = AESGCM(key)
-        self._digests = hmac.digest(key, b"digests", "sha256")
+        self._digest_key = hmac.digest(key, b"digests", "sha256")
 
-    def digest(self, clear: str) -> str:
+    def digest(self, plaintext: str) -> str:
         """Return a keyed hash, which is equal for equal texts and doesn't reveal the text without the key."""
-        return hmac.digest(self._digests, clear.encode(errors="surrogatepass"), "sha256").hex()
+        return hmac.digest(self._digest_key, plaintext.encode(errors="surrogatepass"), "sha256").hex()
 
-    def close(self, clear: bytes, about: str) -> bytes:
+    def close(self, plaintext: bytes, about: str) -> bytes:
         nonce = os.urandom(NONCE_BYTES)
-        return nonce + self._cipher.encrypt(nonce, clear, about.encode())
+        return nonce + self._cipher.encrypt(nonce, plaintext, about.encode())
 
     def open(self, sealed: bytes | memoryview, about: str) -> bytes:
-        kept = bytes(sealed)
+        encrypted = bytes(sealed)
         try:
-            return self._cipher.decrypt(kept[:NONCE_BYTES], kept[NONCE_BYTES:], about.encode())
+            return self._cipher.decrypt(encrypted[:NONCE_BYTES], encrypted[NONCE_BYTES:], about.encode())
         except Exception:
-            raise Unsealed("The encrypted data was changed.") from None
+            raise DecryptionError("The encrypted data was changed.") from None
 
 
 @functools.cache
-def box(purpose: str) -> Fernet:
+def get_cipher(purpose: str) -> Fernet:
     """Return the encryption for one purpose. The secrets can't be read with access to the database alone."""
     return Fernet(base64.urlsafe_b64encode(hashlib.sha256(f"{purpose}:{settings.SECRET_KEY}".encode()).digest()))

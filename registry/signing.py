@@ -20,13 +20,13 @@ class Signature:
 
 def sign(content: bytes) -> Signature:
     """Sign with the current key, SIGNING_KEY: 32 bytes as 64 hexadecimal digits."""
-    key = _private_key(settings.SIGNING_KEY)
-    return Signature(_key_id(key.public_key()), base64.b64encode(key.sign(content)).decode())
+    key = _load_private_key(settings.SIGNING_KEY)
+    return Signature(_compute_key_id(key.public_key()), base64.b64encode(key.sign(content)).decode())
 
 
 def verify(content: bytes, *, key_id: str, signature: str) -> bool:
     """Whether the signature of these bytes was made with this key. False for an unknown key."""
-    key = _public_keys().get(key_id)
+    key = _load_public_keys().get(key_id)
     if key is None:
         return False
     try:
@@ -36,21 +36,21 @@ def verify(content: bytes, *, key_id: str, signature: str) -> bool:
     return True
 
 
-def public_keys() -> dict[str, str]:
+def export_public_keys() -> dict[str, str]:
     """Return all public keys by id, as 64 hexadecimal digits: the current one first, then retired ones."""
-    return {key_id: key.public_bytes_raw().hex() for key_id, key in _public_keys().items()}
+    return {key_id: key.public_bytes_raw().hex() for key_id, key in _load_public_keys().items()}
 
 
-def _public_keys() -> dict[str, Ed25519PublicKey]:
+def _load_public_keys() -> dict[str, Ed25519PublicKey]:
     retired = [bytes.fromhex(text) for text in getattr(settings, "RETIRED_PUBLIC_KEYS", ())]
-    keys = [_private_key(settings.SIGNING_KEY).public_key(), *map(Ed25519PublicKey.from_public_bytes, retired)]
-    return {_key_id(key): key for key in keys}
+    keys = [_load_private_key(settings.SIGNING_KEY).public_key(), *map(Ed25519PublicKey.from_public_bytes, retired)]
+    return {_compute_key_id(key): key for key in keys}
 
 
 @functools.lru_cache(maxsize=4)
-def _private_key(text: str) -> Ed25519PrivateKey:
+def _load_private_key(text: str) -> Ed25519PrivateKey:
     return Ed25519PrivateKey.from_private_bytes(bytes.fromhex(text))
 
 
-def _key_id(key: Ed25519PublicKey) -> str:
+def _compute_key_id(key: Ed25519PublicKey) -> str:
     return hashlib.sha256(key.public_bytes_raw()).hexdigest()[:16]

@@ -8,12 +8,12 @@ from django.db import connection, transaction
 from django.db.models import QuerySet
 
 Row = TypeVar("Row")
-AT_ONCE = 2_000
+CHUNK_SIZE = 2_000
 
 
-def each(rows: QuerySet[Any, Row]) -> Iterator[Row]:
+def iterate(rows: QuerySet[Any, Row]) -> Iterator[Row]:
     """Yield the rows within a transaction. Otherwise a pool such as PgBouncer may send the next fetch to another
     server.
     """
     with nullcontext() if connection.in_atomic_block else transaction.atomic():
-        yield from rows.iterator(chunk_size=AT_ONCE)
+        yield from rows.iterator(chunk_size=CHUNK_SIZE)

@@ -27,7 +27,7 @@ class Access:
 
     def __call__(self, request: HttpRequest) -> HttpResponseBase:
         scope = scoping.Scope()
-        with scope.applied():
+        with scope.activate():
             response = self.respond(request)
         if scope.person and isinstance(response, StreamingHttpResponse):
             response.streaming_content = _within(scope, iter(response))
@@ -50,7 +50,7 @@ class Access:
 def _within(scope: scoping.Scope, chunks: Iterator[bytes]) -> Iterator[bytes]:
     """Apply the scope to a download, whose rows are read after the view has returned."""
     while True:
-        with scope.applied():
+        with scope.activate():
             chunk = next(chunks, None)
         if chunk is None:
             return

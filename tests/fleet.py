@@ -7,7 +7,7 @@ from typing import Any
 
 from django.utils import timezone
 
-from registry.live.rollouts import digest
+from registry.live.rollouts import hash_instance_name
 from registry.models import Environment, Integration, Person, Release, Rollout, System
 from registry.services.live import instances, releases, rollouts
 from registry.services.live.instances import Counters, IntegrationReport
@@ -41,7 +41,7 @@ class Fleet:
         """Report 100 more calls of each instance, with other counts for those that use the new version."""
         served = self.served()
         for name, totals in self.totals.items():
-            is_chosen = digest(name) in served.get("rollout", {}).get("instances", ())
+            is_chosen = hash_instance_name(name) in served.get("rollout", {}).get("instances", ())
             totals.update({"calls": 100} | (with_new_version if is_chosen else {}))
             version = served["rollout"] if is_chosen else served
             counters = {"payments-api": Counters(totals["calls"], totals["failures"], rejected=totals["rejected"])}

@@ -79,7 +79,7 @@ def source(integration: Integration, at: Broker, *, by: Person | None = None, **
     read = agreed | {"mode": DeadLetterSource.Mode.CURSOR} if by else {}
     given = {"topic": "orders.events", "place": f"orders.events.dead.{next(_numbers)}", "created_at": now}
     return DeadLetterSource.objects.create(
-        integration=integration, broker=at, sealed_key=sealing.new_key(), **given | read | more
+        integration=integration, broker=at, sealed_key=sealing.generate_key(), **given | read | more
     )
 
 

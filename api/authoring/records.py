@@ -429,7 +429,7 @@ def review_shape(row: Review) -> record_shapes.Review:
             "state": row.state,
             "content_hash": row.content_hash,
             "change_note": row.change_note,
-            "findings": scoping.redacted_stored(row.findings),
+            "findings": scoping.redact_stored(row.findings),
             "justifications": row.justifications,
             "submitted_by": row.submitted_by.username,
             "submitted_at": row.submitted_at,

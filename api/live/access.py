@@ -9,7 +9,7 @@ from api.bearer import presented
 from api.converters import Name
 from api.problems import KINDS, MEDIA_TYPE, document
 from registry.live.snapshot import Grant, Snapshot
-from registry.live.wire import fields
+from registry.live.wire import encode_headers
 
 ALL = b"/api/v1/settings"
 ONE = ALL + b"/"
@@ -84,7 +84,7 @@ def refusal(name: str, path: bytes, detail: str, *, fix: str = "", headers: dict
     """Return a refusal as HTTP headers and body, without the status line and the headers that change every second."""
     body = document(name, path.decode("latin-1"), detail, fix=fix)
     told = {"Content-Type": MEDIA_TYPE, "Content-Length": str(len(body)), **(headers or {}), **REFUSED_WITH}
-    return fields(told) + b"\r\n" + body
+    return encode_headers(told) + b"\r\n" + body
 
 
 def status_of(name: str) -> int:

@@ -14,7 +14,7 @@ from api.bearer import presented
 from api.etags import unchanged
 from api.live import access, signed_settings
 from registry.live import settings_query, wire
-from registry.live.settings_query import Grant, Served
+from registry.live.settings_query import Grant, ServedRelease
 
 PERSONAL = "A personal token can't read live settings. Ask an administrator for a service token."
 MAX_QUESTION_SIZE = 200_000
@@ -43,7 +43,7 @@ def digest_of(token: str) -> str:
 
 def grant(presented_digest: str) -> Grant:
     """Return the releases that this token may read: those of its system's integrations. Uses one SQL statement."""
-    found = settings_query.every(presented_digest) if presented_digest else None
+    found = settings_query.load_full_grant(presented_digest) if presented_digest else None
     if found is None or not found.is_valid:
         raise NotHeard(401, access.OPENS_NOTHING if presented_digest else access.NOTHING_SENT)
     if not found.is_service:
@@ -51,7 +51,7 @@ def grant(presented_digest: str) -> Grant:
     return found
 
 
-def settings(release: Served) -> dict[str, Any]:
+def settings(release: ServedRelease) -> dict[str, Any]:
     """Parse the body of a release. Clients of other protocols don't take part in rollouts."""
     read: dict[str, Any] = json.loads(release.body)
     read.pop("rollout", None)
@@ -90,7 +90,7 @@ def answer(
     """Return the body with its ETag, or 304 if the client has it. The use of the token is recorded after
     the response.
     """
-    sent = {**wire.sent_with(tag), **(headers or {})}
+    sent = {**wire.build_headers(tag), **(headers or {})}
     if unchanged(request.headers.get("If-None-Match"), tag):
         return signed_settings.held(found, sent)
     return signed_settings.whole(request, found, body, content_type, sent)

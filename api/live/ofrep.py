@@ -12,7 +12,7 @@ from django.views.decorators.csrf import csrf_exempt
 
 from api.live import holders
 from registry.live import wire
-from registry.live.settings_query import Grant, Served
+from registry.live.settings_query import Grant, ServedRelease
 
 
 class Evaluation(View):
@@ -83,7 +83,7 @@ def _below(key: str, value: Any) -> Iterator[tuple[str, Any]]:
             yield from _below(f"{key}.{name}", each)
 
 
-def flag(key: str, value: Any, release: Served, settings: dict[str, Any]) -> dict[str, Any]:
+def flag(key: str, value: Any, release: ServedRelease, settings: dict[str, Any]) -> dict[str, Any]:
     """Return the evaluation of one flag. Its variant is the release."""
     return {
         "key": key,
@@ -100,7 +100,7 @@ def flag(key: str, value: Any, release: Served, settings: dict[str, Any]) -> dic
 
 
 def sent(request: HttpRequest, grant: Grant, body: bytes) -> HttpResponse:
-    tag = wire.etag_of_document(holders.newest(grant), body)
+    tag = wire.compute_document_etag(holders.newest(grant), body)
     return holders.answer(request, grant, body, "application/json", tag, {"Vary": "Authorization, X-API-Key"})
 
 

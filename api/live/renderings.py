@@ -9,7 +9,7 @@ from api.problems import problem, token_needed
 from registry import dialects
 from registry.dialects import Dialect, Rendering
 from registry.live import wire
-from registry.live.settings_query import Grant, Served
+from registry.live.settings_query import Grant, ServedRelease
 
 
 @reading
@@ -26,7 +26,7 @@ def file(request: HttpRequest, slug: str, dialect: str) -> HttpResponseBase:
         "X-Settings-Losses": str(len(rendering.losses)),
     }
     content_type = f"{chosen.media_type}; charset=utf-8"
-    return holders.answer(request, grant, body, content_type, wire.etag_of_document(release.number, body), headers)
+    return holders.answer(request, grant, body, content_type, wire.compute_document_etag(release.number, body), headers)
 
 
 @reading
@@ -48,10 +48,12 @@ def losses(request: HttpRequest, slug: str, dialect: str) -> HttpResponseBase:
             ],
         }
     )
-    return holders.answer(request, grant, body, "application/json", wire.etag_of_document(release.number, body))
+    return holders.answer(request, grant, body, "application/json", wire.compute_document_etag(release.number, body))
 
 
-def _found(request: HttpRequest, slug: str, dialect: str) -> HttpResponse | tuple[Grant, Served, Dialect, Rendering]:
+def _found(
+    request: HttpRequest, slug: str, dialect: str
+) -> HttpResponse | tuple[Grant, ServedRelease, Dialect, Rendering]:
     try:
         grant = holders.grant(holders.digest(request))
     except holders.NotHeard as refused:

@@ -54,33 +54,35 @@ def reading(view: View) -> View:
 @reading
 def one(request: HttpRequest, slug: str) -> HttpResponseBase:
     """Return the settings of one integration in the token's environment."""
-    grant = settings_query.one(_digest(request), slug)
+    grant = settings_query.load_grant(_digest(request), slug)
     if refused := _refused(request, grant):
         return refused
     assert grant is not None
     if not grant.releases:
         return problem(request, "not-found", access.NOT_SERVED)
     [release] = grant.releases
-    headers = wire.sent_with(release.etag, key_id=release.key_id, signature=release.signature)
+    headers = wire.build_headers(release.etag, key_id=release.key_id, signature=release.signature)
     return _answer(request, grant, release.body, headers, release.number)
 
 
 @reading
 def every(request: HttpRequest) -> HttpResponseBase:
     """Return the settings of all integrations of the token's system, as one document."""
-    grant = settings_query.every(_digest(request))
+    grant = settings_query.load_full_grant(_digest(request))
     if refused := _refused(request, grant):
         return refused
     assert grant is not None
-    body = wire.document(grant.system, grant.environment, [(each.integration, each.body) for each in grant.releases])
+    body = wire.build_document(
+        grant.system, grant.environment, [(each.integration, each.body) for each in grant.releases]
+    )
     newest = max((each.number for each in grant.releases), default=0)
-    return _answer(request, grant, body, wire.sent_with(wire.etag_of_document(newest, body)), newest)
+    return _answer(request, grant, body, wire.build_headers(wire.compute_document_etag(newest, body)), newest)
 
 
 @reading
 def stream(request: HttpRequest) -> HttpResponseBase:
     """Refuse to stream. Only the front does so, because here each stream would block a thread."""
-    if refused := _refused(request, settings_query.one(_digest(request), "")):
+    if refused := _refused(request, settings_query.load_grant(_digest(request), "")):
         return refused
     return problem(
         request, "not-ready", "Releases are followed through the front process.", headers={"Retry-After": "5"}
@@ -110,7 +112,7 @@ def _answer(request: HttpRequest, grant: Grant, body: bytes, headers: dict[str, 
         # Without this header, Django would add Content-Length: 0. In a 304 response, HTTP only allows the length of the
         # full body.
         length = {"Content-Length": str(len(body))}
-        return held(grant, {**wire.unchanged_with(etag), **length})
+        return held(grant, {**wire.build_not_modified_headers(etag), **length})
     return whole(request, grant, body, "application/json", headers)
 
 

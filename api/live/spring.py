@@ -16,7 +16,7 @@ from django.views.decorators.csrf import csrf_exempt
 from api.live import holders
 from registry.dialects import resilience4j
 from registry.live import wire
-from registry.live.settings_query import Grant, Served
+from registry.live.settings_query import Grant, ServedRelease
 
 WITH_ORIGINS = "application/vnd.spring-cloud.config-server.v2+json"
 PREFIX = "registry"
@@ -37,7 +37,7 @@ class Source:
     """The properties of one release."""
 
     name: str
-    release: Served
+    release: ServedRelease
     settings: dict[str, Any]
     properties: dict[str, Any]
 
@@ -256,7 +256,7 @@ def _unwrapped(text: str) -> str:
 
 
 def _sent(request: HttpRequest, grant: Grant, body: bytes, content_type: str) -> HttpResponse:
-    tag = wire.etag_of_document(holders.newest(grant), body)
+    tag = wire.compute_document_etag(holders.newest(grant), body)
     return holders.answer(request, grant, body, content_type, tag, {"Vary": "Authorization, X-Config-Token, Accept"})
 
 

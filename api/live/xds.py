@@ -16,7 +16,7 @@ from api.live import holders, xds_sent
 from registry.dialects import envoy
 from registry.errors import Invalid
 from registry.live import wire
-from registry.live.settings_query import Grant, Served
+from registry.live.settings_query import Grant, ServedRelease
 from registry.models import Environment, InstanceReport, System
 from registry.services.live import instances
 from registry.services.live.instances import IntegrationReport, Refusal
@@ -168,7 +168,7 @@ def _note(grant: Grant, kind: str, asked: DiscoveryRequest, version: str) -> Non
     )
 
 
-def _on(release: Served) -> IntegrationReport:
+def _on(release: ServedRelease) -> IntegrationReport:
     return IntegrationReport(release=release.number, content_hash=release.sha256)
 
 

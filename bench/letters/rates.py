@@ -162,6 +162,6 @@ def define(world: World, dead: Place, topic: Place) -> DeadLetterSource:
         consented_by=Person.objects.get(username="zoe"),
         consented_at=now,
         unknown_policy="resend",
-        sealed_key=sealing.new_key(),
+        sealed_key=sealing.generate_key(),
         created_at=now,
     )

@@ -12,7 +12,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from bench.live.reads import LOAD_CORE, SERVER_CORE, on_core
-from registry.live.wire import chunk
+from registry.live.wire import encode_chunk
 from server.front.shared_state import bookmark
 from server.places import PROJECT
 from server.processes import free_port
@@ -39,7 +39,7 @@ class Told:
 def measure(folder: Path, count: int, rounds: int) -> Told:
     """Start both servers with all their followers, and let them notify in turns."""
     hint = b'{"integration":"orders-to-payments","release":1000,"etag":"%b"}' % (b"x" * 73)
-    event = chunk(b"event: release\nid: 1000\ndata: %b\n\n" % hint)
+    event = encode_chunk(b"event: release\nid: 1000\ndata: %b\n\n" % hint)
     front_port, loop_port = free_port(), free_port()
     front_command = [sys.executable, "-m", "bench.live.telling", str(front_port), TOKEN]
     loop_command = [str(folder / "loop"), str(loop_port), str(count), bookmark(1).decode(), event.decode()]

@@ -15,7 +15,7 @@ from pathlib import Path
 import uvicorn
 
 from registry.live.snapshot import Change, TokenRow
-from registry.live.wire import Release, prepared
+from registry.live.wire import Release, prepare_release
 from server.front.protocol import bound
 from server.front.shared_state import Desk
 
@@ -28,7 +28,9 @@ def change(number: int, token: str, size: int = 0) -> Change:
     )
     row = TokenRow(1, hashlib.sha256(token.encode()).hexdigest(), "shop", "production", float("inf"))
     tokens = (row,) if number == 1 else None
-    return Change(number, time.time() + 3600, {"production": number}, ((release, prepared(release)),), (), tokens)
+    return Change(
+        number, time.time() + 3600, {"production": number}, ((release, prepare_release(release)),), (), tokens
+    )
 
 
 def resident_kb() -> int:

@@ -120,7 +120,7 @@ def write(place: Place, numbers: Iterable[int], make: Callable[..., records.Desi
     with transaction.atomic():
         for each in rows.values():
             tables.copy(each)
-    return {word for each in rows[SearchEntry] for word in words.known(each.vector)}
+    return {word for each in rows[SearchEntry] for word in words.extract_dictionary_words(each.vector)}
 
 
 def make_place(count: int) -> Place:
@@ -197,7 +197,9 @@ def _integration(design: records.Design, place: Place) -> Iterator[Model]:
             yield from _review(revision, place, author, at)
         if revision.approved_at:
             yield from _releases(revision, said, place, at)
-    yield from (search_entries.build_entry(row, integration) for row in pieces.rows(design.name, design.slug, record))
+    yield from (
+        search_entries.build_entry(row, integration) for row in pieces.build_rows(design.name, design.slug, record)
+    )
     yield from (Tagging(integration=integration, tag=place.tags[each]) for each in {number % TAGS, number % 7})
     for kind in ("integration.created", "revision.saved"):
         subject = f"integration/{design.slug}"

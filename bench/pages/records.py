@@ -99,7 +99,7 @@ def design(number: int, *, systems: int, teams: int) -> Design:
 def large(number: int, *, systems: int, teams: int) -> Design:
     """Return an integration with 42 contracts, each as complete as the first one of the demo."""
     made = design(number, systems=systems, teams=teams)
-    story = next(each for each in files.stories() if each.slug == "orders-to-payments")
+    story = next(each for each in files.load_stories() if each.slug == "orders-to-payments")
     sides = {party["role"]: party["system"] for party in made.document["parties"]}
     contracts = [story.steps[-1].document["contracts"][0] | sides | {"name": f"{noun}-api"} for noun in NOUNS[:42]]
     return Design(number, "Many contracts", LARGE, made.document | {"contracts": contracts}, is_whole=True)
@@ -168,7 +168,7 @@ def _whole(chance: random.Random, noun: str, parties: list[dict[str, str]], numb
 def _templates() -> list[tuple[str, list[str]]]:
     """Return the demo's documents, which are as long and varied as real ones, each with the names of its topics."""
     found = []
-    for story in files.stories():
+    for story in files.load_stories():
         document = dict(story.steps[-1].document)
         # If several names start with the same text, only replace the shortest one, which changes the others as well.
         names = sorted((each["name"] for each in document.get("topics", [])), key=len)

@@ -17,7 +17,7 @@ def audit_log(request: PageRequest, format: str) -> HttpResponseBase:  # noqa: A
     permissions.require_log_reader(signed_in(request))
     write = writer_of(request, format, "the audit log")
     rows = log_filters.events(log_filters.asked(request.GET)).select_related("actor")
-    return write("trail", map(_event, streaming.each(rows)))
+    return write("trail", map(_event, streaming.iterate(rows)))
 
 
 def _for_spreadsheets(at: datetime) -> str:

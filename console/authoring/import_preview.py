@@ -177,7 +177,7 @@ def preview(upload: Upload, answers: Answers | None, draft: Revision | None) -> 
     document = _with_answers(document, said, before)
     merged = importers.merge(documents.dump(before) if before else {}, document, take=said.take)
     slug = draft.integration.slug if draft else said.slug or suggested(said.name) or "integration"
-    whole = skeletons.completed(merged.document, slug, found.questions) if said.usual else merged.document
+    whole = skeletons.apply_defaults(merged.document, slug, found.questions) if said.usual else merged.document
     return Preview(
         upload,
         said,
@@ -195,7 +195,7 @@ def suggested(name: str) -> str:
     """Return a slug made from a name, or the name itself if it is a valid slug."""
     if is_slug(name):
         return name
-    return names.slug(name)
+    return names.slugify(name)
 
 
 def _read(upload: Upload, said: Answers, known: Mapping[str, Mapping[str, str]] | None = None) -> ImportResult:
@@ -221,7 +221,7 @@ def _first_answers(said: Answers, guessed: Sides, found: ImportResult, before: D
     role: Role = guessed.described or "provider"
     stated = {each.role: each.system or "" for each in reversed(before.parties)} if before else {}
     # If no slug can be made from the title, the importer's guess is a generic word, which names no system.
-    guess = guessed.own if names.slug(found.title) or not found.title else ""
+    guess = guessed.own if names.slugify(found.title) or not found.title else ""
     own = stated.get(role) or closest(guess, System.objects.values_list("slug", flat=True))
     other = stated.get("consumer" if role == "provider" else "provider", "")
     return replace(said, own=own, other=other, described=role)

@@ -37,7 +37,7 @@ class Act:
 
 def _owner(keys: list[int], given: QueryDict, by: Person) -> BulkOutcome:
     username = given.get("owner", "").strip()
-    owner = scoping.people().filter(username=username.replace("\x00", "")).first() if username else None
+    owner = scoping.select_people().filter(username=username.replace("\x00", "")).first() if username else None
     if username and owner is None:
         raise Invalid([Problem("owner", "is not a known user name", "Choose one of the list, or leave it empty.")])
     return labels.set_owner(keys, owner, by=by)
@@ -126,7 +126,7 @@ def _page(
 def _offered(act: Act, rows: QuerySet[Integration]) -> dict[str, Any]:
     """Return the choices: all tags and users to add, or the tags that can be removed, with counts."""
     if act.name == "owner":
-        people = scoping.people().filter(is_active=True).order_by("username")
+        people = scoping.select_people().filter(is_active=True).order_by("username")
         return {"people": people[:MAX_OFFERED]}
     if act.name == "untag":
         borne = Tag.objects.filter(taggings__integration__in=rows).annotate(count=Count("taggings"))

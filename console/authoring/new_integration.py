@@ -60,7 +60,7 @@ def _started(typed: dict[str, str]) -> dict[str, Any]:
     if typed["start"] == "copy" or typed["copy"]:
         fix = "Choose the one to copy." if typed["start"] == "copy" else "Select “A copy”, or clear the menu."
         raise Invalid([Problem("copy", "doesn't match the selected option", fix)])
-    chosen = skeletons.template(typed["start"])
+    chosen = skeletons.find_template(typed["start"])
     return chosen.document(typed["slug"] or "integration") if chosen else {}
 
 

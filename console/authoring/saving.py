@@ -7,7 +7,7 @@ from typing import Any
 from django.core import signing
 
 from registry.errors import Conflict, Stale
-from registry.merge import Merged, Side, merge
+from registry.merge import MergeResult, Side, merge
 from registry.models import Person, Revision
 from registry.record import documents
 from registry.services.authoring import revisions
@@ -82,7 +82,7 @@ class Busy(Conflict):
 class Clash(Exception):
     """Both sides changed the same fields, so the user has to choose."""
 
-    def __init__(self, work: Work, theirs: Base, merged: Merged) -> None:
+    def __init__(self, work: Work, theirs: Base, merged: MergeResult) -> None:
         super().__init__("both sides changed the same fields")
         self.work = work
         self.theirs = theirs
@@ -128,7 +128,7 @@ def settled(clash: Clash, take: Mapping[str, Side]) -> Work:
 
 def _merge(
     base: dict[str, Any], mine: dict[str, Any], theirs: dict[str, Any], take: Mapping[str, Side] | None = None
-) -> Merged:
+) -> MergeResult:
     return merge(documents.parse(base), documents.parse(mine), documents.parse(theirs), take=take)
 
 

@@ -107,7 +107,7 @@ def _systems(found: Iterable[Any]) -> set[str]:
 
 def _uses(wanted: MapFilters) -> tuple[list[tuple[str, str, int]], dict[str, str]]:
     """Count uses between teams. The result is cached for a minute, because the query reads many rows."""
-    key = scoping.cache_key(f"landscape:uses:{_digest(repr(wanted))}")
+    key = scoping.build_cache_key(f"landscape:uses:{_digest(repr(wanted))}")
     found = cache.get(key)
     if found is None:
         found = rows.count_uses_between_teams(wanted)

@@ -20,7 +20,7 @@ def letters(request: PageRequest, found: QuerySet[DeadLetter], format: str) -> H
     """Export dead letters as CSV or JSON, without their content."""
     write = writer_of(request, format, "dead letters")
     rows = found.order_by("-died_at", "-id").values(*LETTER_COLUMNS)
-    return write("dead-letters", map(_letter, streaming.each(rows)))
+    return write("dead-letters", map(_letter, streaming.iterate(rows)))
 
 
 def _letter(row: Row) -> Row:

@@ -59,4 +59,4 @@ def within_base(part: type[Part], data: dict[str, Any]) -> dict[str, Any]:
 def as_slug(text: str) -> str:
     """Convert a name such as `Web Shop` to `web-shop`. Names that are valid or cannot be converted stay unchanged."""
     typed = text.strip()
-    return typed if not typed or is_slug(typed) else names.slug(typed) or text
+    return typed if not typed or is_slug(typed) else names.slugify(typed) or text

@@ -22,7 +22,7 @@ from console.people import signed_in
 from console.requests import PageRequest
 from registry import permissions
 from registry.errors import DomainError
-from registry.live.overrides import FIELDS, inside
+from registry.live.overrides import FIELDS, narrow_to_environment
 from registry.models import Environment, Override, Release
 from registry.record.contracts import Contract
 from registry.record.findings import Problem
@@ -79,7 +79,9 @@ def begin(request: PageRequest, slug: str) -> HttpResponse:
     before = releases.get_in_force(integration, environment)
     if before is None:
         raise Http404("No settings are served there.")
-    contracts = [each for each in inside(before.revision.record, environment.slug).contracts if each.name]
+    contracts = [
+        each for each in narrow_to_environment(before.revision.record, environment.slug).contracts if each.name
+    ]
     asked = request.GET.get("contract", "")
     contract = next((each for each in contracts if each.name == asked), contracts[0] if contracts else None)
     if contract is None:

@@ -3,8 +3,8 @@
 from dataclasses import dataclass
 
 from console.comparison import Comparison, compared
-from registry.live.document import served_part
-from registry.live.overrides import laid_over
+from registry.live.document import extract_served_part
+from registry.live.overrides import apply_patch
 from registry.models import Release
 from registry.record import DesignRecord
 
@@ -45,6 +45,6 @@ def served(release: Release) -> tuple[DesignRecord, dict[str, str]]:
     """
     record, forced = release.revision.record, {}
     if release.override:
-        laid = laid_over(record, release.environment.slug, release.override.patch)
+        laid = apply_patch(record, release.environment.slug, release.override.patch)
         record, forced = laid.record, laid.forced
-    return served_part(record, release.environment.slug), forced
+    return extract_served_part(record, release.environment.slug), forced

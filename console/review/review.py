@@ -256,7 +256,7 @@ def _review_page(
     yours = [each for each in seats if shown.is_open and each.missing and each.offer.allowed]
     if request.method == "GET" and shown.pk == rounds[0].pk:
         reviews.note_visit(shown, by=by)
-    found = [_finding(shown, each) for each in scoping.redacted_stored(shown.findings)]
+    found = [_finding(shown, each) for each in scoping.redact_stored(shown.findings)]
     context = subject.head(integration, by=by, tab="review") | {
         "review": shown,
         "rounds": rounds,

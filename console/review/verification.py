@@ -20,7 +20,7 @@ def verify(request: PageRequest, digest: str = "") -> HttpResponse:
     if found and digest != found:
         return redirect("verify", found)
     verified = verification.verify(found) if found else None
-    context = {"typed": typed, "verified": verified, "keys": signing.public_keys()}
+    context = {"typed": typed, "verified": verified, "keys": signing.export_public_keys()}
     known = verified is not None and verified.is_known
     return render(request, "console/review/verify.html", context, status=404 if typed and not known else 200)
 

@@ -9,7 +9,7 @@ from django.utils.safestring import SafeString
 from registry.models import Release, Revision
 from registry.search.finder import Hit
 from registry.search.fragments import Marked
-from registry.search.question import Question
+from registry.search.question import SearchQuery
 
 register = template.Library()
 
@@ -43,13 +43,13 @@ def found(text: Marked) -> SafeString:
 
 
 @register.filter
-def within(asked: Question, kind: str) -> str:
+def within(asked: SearchQuery, kind: str) -> str:
     """Return the address of the same search for one kind of result."""
     return f"{reverse('search')}?{urlencode({'q': f'{asked.text} in:{kind}'})}"
 
 
 @register.filter
-def everywhere(asked: Question) -> str:
+def everywhere(asked: SearchQuery) -> str:
     """Return the address of the same search for all kinds of results."""
     text = " ".join(each for each in asked.text.split() if not each.startswith("in:"))
     return f"{reverse('search')}?{urlencode({'q': text})}"

@@ -20,7 +20,7 @@ from registry import outgoing_http, permissions
 from registry.dead_letters import addresses, brokers
 from registry.dead_letters.addresses import Address, Endpoint, InvalidAddress
 from registry.dead_letters.brokers import BrokerError, NoSuchPlace, Place, Unreachable
-from registry.errors import kind_and_place
+from registry.errors import locate_error
 from registry.models import Broker, Environment, Person
 from registry.services.audit import events
 from registry.services.text import Validator
@@ -117,7 +117,7 @@ def _connect(broker: Broker, place: Place) -> brokers.Broker:
     except BrokerError:
         raise
     except Exception as error:
-        kind, location = kind_and_place(error)
+        kind, location = locate_error(error)
         log.error("%s while connecting to %s, at %s", kind, broker.slug, location)
         raise Unreachable(
             f"The client of {broker.get_kind_display()} fails with {kind}. See the log for details."
@@ -254,13 +254,13 @@ def _check_endpoint(endpoint: Endpoint, scheme: str) -> Endpoint:
 
 def _resolve(endpoint: Endpoint) -> list[str]:
     try:
-        return outgoing_http.resolved(endpoint.host, endpoint.port)
-    except outgoing_http.Failed as error:
+        return outgoing_http.resolve_host(endpoint.host, endpoint.port)
+    except outgoing_http.RequestError as error:
         raise Unreachable(str(error)) from None
 
 
 def _is_allowed(address: str, port: int) -> bool:
-    ip = outgoing_http.place_of(address)
+    ip = outgoing_http.parse_ip(address)
     return ip is not None and any(
         ip.version == network.version and ip in network and allowed_port in (None, port)
         for network, allowed_port in settings.BROKER_NETWORKS
@@ -277,7 +277,7 @@ def _is_own_socket(path: Path) -> bool:
 
 
 def _is_literal(host: str) -> bool:
-    return outgoing_http.place_of(host) is not None
+    return outgoing_http.parse_ip(host) is not None
 
 
 def _redact(secret: str, text: str) -> str:

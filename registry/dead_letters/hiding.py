@@ -72,8 +72,8 @@ def _hide_errors(source: DeadLetterSource) -> None:
 def _hide_keys(source: DeadLetterSource) -> None:
     """Replace each ordering key by its digest, so that the messages keep their order."""
     try:
-        cipher = sealing.Seal(source.sealed_key)
-    except sealing.Unsealed as error:
+        cipher = sealing.SourceCipher(source.sealed_key)
+    except sealing.DecryptionError as error:
         raise Conflict(
             "Its keys cannot be hidden.", f"{error} Set the SECRET_KEY that was used when it was collected."
         ) from None

@@ -10,7 +10,7 @@ from django.utils import timezone
 from registry.dead_letters import designs
 from registry.dead_letters.masking import Mask
 from registry.dead_letters.parsing import TopicDesign
-from registry.errors import kind_and_place
+from registry.errors import locate_error
 from registry.models import DeadLetterSource
 from registry.services.text import truncate
 
@@ -76,6 +76,6 @@ def release(lease: SourceLease, trouble: str, *, through: datetime | None, pause
 
 
 def report_unexpected(error: Exception, source: DeadLetterSource) -> str:
-    kind, location = kind_and_place(error)
+    kind, location = locate_error(error)
     log.error("%s while reading %s, at %s", kind, source.place, location)
     return f"{kind} while reading it. See the worker's log."

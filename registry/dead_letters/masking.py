@@ -15,7 +15,7 @@ from registry.dead_letters.hidden_values import HIDDEN as HIDDEN
 from registry.dead_letters.hidden_values import HiddenValues
 from registry.dead_letters.payloads import PlainPayload
 from registry.record.findings import InvalidRecord
-from registry.sealing import Seal
+from registry.sealing import SourceCipher
 
 DIGEST_LENGTH = 16
 """The length of the digest that replaces a hidden key: long enough to rule out collisions."""
@@ -253,7 +253,7 @@ def get_value_at(payload: PlainPayload, path: str) -> str | None:
     return node if isinstance(node, str) else exact_json.dump(node, indent=2)
 
 
-def hash_key(cipher: Seal, key: str) -> str:
+def hash_key(cipher: SourceCipher, key: str) -> str:
     """Return the digest that replaces a hidden key. Messages with the same key get the same digest, and so keep their
     order.
     """

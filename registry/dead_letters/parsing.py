@@ -19,7 +19,7 @@ from registry.definitions import schemas
 from registry.models import DeadLetter, DeadLetterGroup, DeadLetterSource, RedriveAttempt
 from registry.record import DesignRecord
 from registry.record.findings import InvalidRecord
-from registry.sealing import Seal
+from registry.sealing import SourceCipher
 from registry.services.text import truncate
 
 MAX_READ_SIZE = 200_000
@@ -163,7 +163,7 @@ def hide_id(source: DeadLetterSource, wire_id: str, mask: Mask) -> dict[str, Any
     """Return the columns for the id. One that contains a masked value is encrypted, and displayed as a digest."""
     if not mask.copies.occur_in(wire_id):
         return {"wire_id": wire_id, "sealed_wire_id": None}
-    seal = Seal(source.sealed_key)
+    seal = SourceCipher(source.sealed_key)
     return {"wire_id": hash_key(seal, wire_id), "sealed_wire_id": payloads.encrypt_wire_id(seal, wire_id)}
 
 
@@ -171,7 +171,7 @@ def hide_key(source: DeadLetterSource, key: str, mask: Mask) -> str:
     """Return the ordering key, or its digest if it contains a masked value."""
     if key.startswith(HIDDEN) or not mask.copies.occur_in(key):
         return key
-    return hash_key(Seal(source.sealed_key), key)
+    return hash_key(SourceCipher(source.sealed_key), key)
 
 
 def list_affected_columns(mask: Mask) -> set[str]:
@@ -307,7 +307,7 @@ def _get_envelope_field(body: ParsedBody, name: str) -> str:
 def _build_ordering_key(source: DeadLetterSource, message: BrokerMessage, body: ParsedBody, design: TopicDesign) -> str:
     key = truncate(_read_key(message, body, design), MAX_KEY_LENGTH)
     is_hidden = design.hides_key or design.mask.is_opaque(key)
-    return hash_key(Seal(source.sealed_key), key) if key and is_hidden else key
+    return hash_key(SourceCipher(source.sealed_key), key) if key and is_hidden else key
 
 
 def _read_key(message: BrokerMessage, body: ParsedBody, design: TopicDesign) -> str:

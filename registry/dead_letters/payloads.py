@@ -12,7 +12,7 @@ from typing import Any
 from registry.dead_letters.brokers import BrokerMessage, Headers, Value
 from registry.errors import Conflict
 from registry.models import DeadLetter, DeadLetterSource, Payload, PayloadEdit, RedriveItem
-from registry.sealing import Seal, Unsealed
+from registry.sealing import DecryptionError, SourceCipher
 
 BYTES, TIME, TABLE = "b64", "at", "table"
 MAX_DEPTH = 32
@@ -34,7 +34,7 @@ class PlainPayload:
 
 def store(source: DeadLetterSource, letters: Iterable[tuple[DeadLetter, BrokerMessage]]) -> None:
     """Encrypt and store the payloads of these messages, in one statement unless they are large."""
-    cipher = Seal(source.sealed_key)
+    cipher = SourceCipher(source.sealed_key)
     rows: list[Payload] = []
     size = 0
     for letter, message in letters:
@@ -64,10 +64,10 @@ def delete(letters: Iterable[int]) -> None:
 
 def encrypt_edit(letter: DeadLetter, body: bytes, headers: Headers) -> dict[str, Any]:
     """Return the fields of an edit of this message: the encrypted body and headers, and the body's hash."""
-    return _encrypt(Seal(letter.source.sealed_key), letter.pk, body, headers)
+    return _encrypt(SourceCipher(letter.source.sealed_key), letter.pk, body, headers)
 
 
-def decrypt(letter: DeadLetter, *, cipher: Seal | None = None) -> PlainPayload:
+def decrypt(letter: DeadLetter, *, cipher: SourceCipher | None = None) -> PlainPayload:
     """Decrypt the payload. Raises Conflict if it was deleted, or encrypted with another SECRET_KEY.
 
     Pass the source's `cipher` when decrypting many messages that were loaded with their payloads.
@@ -90,17 +90,17 @@ def decrypt_edit(edit: PayloadEdit, *, original: PlainPayload | None = None) -> 
 def find_decryption_problem(source: DeadLetterSource) -> str:
     """Return why the payloads of the source can't be decrypted, or "" if they can."""
     try:
-        Seal(source.sealed_key)
-    except Unsealed as error:
+        SourceCipher(source.sealed_key)
+    except DecryptionError as error:
         return f"Its message bodies can't be decrypted. {error}"
     return ""
 
 
-def encrypt_wire_id(cipher: Seal, wire_id: str) -> bytes:
+def encrypt_wire_id(cipher: SourceCipher, wire_id: str) -> bytes:
     return cipher.close(wire_id.encode(), "message id")
 
 
-def decrypt_wire_id(letter: DeadLetter, *, cipher: Seal | None = None) -> str:
+def decrypt_wire_id(letter: DeadLetter, *, cipher: SourceCipher | None = None) -> str:
     """Return the id that the message is sent with, also if it is hidden. Raises Conflict like `decrypt`."""
     if letter.sealed_wire_id is None:
         return letter.wire_id
@@ -109,16 +109,16 @@ def decrypt_wire_id(letter: DeadLetter, *, cipher: Seal | None = None) -> str:
 
 
 @contextmanager
-def _use_cipher(letter: DeadLetter, cipher: Seal | None = None) -> Iterator[Seal]:
+def _use_cipher(letter: DeadLetter, cipher: SourceCipher | None = None) -> Iterator[SourceCipher]:
     try:
-        yield cipher or Seal(letter.source.sealed_key)
-    except Unsealed as error:
+        yield cipher or SourceCipher(letter.source.sealed_key)
+    except DecryptionError as error:
         raise Conflict(
             "The message body can't be decrypted.", f"{error} Set the SECRET_KEY that was used when it was collected."
         ) from None
 
 
-def _encrypt(cipher: Seal, letter_id: int, body: bytes, headers: Headers) -> dict[str, Any]:
+def _encrypt(cipher: SourceCipher, letter_id: int, body: bytes, headers: Headers) -> dict[str, Any]:
     headers_json = json.dumps([[name, _to_json(value)] for name, value in headers])
     return {
         "body": cipher.close(body, f"body of {letter_id}"),
@@ -127,7 +127,7 @@ def _encrypt(cipher: Seal, letter_id: int, body: bytes, headers: Headers) -> dic
     }
 
 
-def _decrypt(cipher: Seal, letter_id: int, row: Payload | PayloadEdit, key: bytes | None) -> PlainPayload:
+def _decrypt(cipher: SourceCipher, letter_id: int, row: Payload | PayloadEdit, key: bytes | None) -> PlainPayload:
     raw_headers = json.loads(cipher.open(row.headers, f"headers of {letter_id}"))
     headers = tuple((name, _from_json(value)) for name, value in raw_headers)
     return PlainPayload(cipher.open(row.body, f"body of {letter_id}"), headers, key)

@@ -12,7 +12,7 @@ from registry.dead_letters.masking import HIDDEN, Mask
 from registry.dead_letters.parsing import TopicDesign
 from registry.errors import Conflict
 from registry.models import DeadLetter, DeadLetterGroup, DeadLetterSource, Payload
-from registry.sealing import Seal, Unsealed
+from registry.sealing import DecryptionError, SourceCipher
 from registry.services.text import truncate
 
 BATCH = 500
@@ -45,8 +45,8 @@ def refresh_batch(source_id: int, letters: QuerySet[DeadLetter]) -> int:
     if not batch:
         return 0
     try:
-        cipher = Seal(source.sealed_key)
-    except Unsealed:
+        cipher = SourceCipher(source.sealed_key)
+    except DecryptionError:
         return 0
     design = TopicDesign.from_record(get_served_design(source), source.topic, masked=source.masked)
     stored_payloads = Payload.objects.in_bulk([letter.pk for letter in batch])
@@ -82,7 +82,7 @@ def _limit_size(letters: list[DeadLetter]) -> list[DeadLetter]:
     return letters
 
 
-def _compute_columns(letter: DeadLetter, cipher: Seal, design: TopicDesign) -> dict[str, Any]:
+def _compute_columns(letter: DeadLetter, cipher: SourceCipher, design: TopicDesign) -> dict[str, Any]:
     try:
         payload = payloads.decrypt(letter, cipher=cipher)
     except Conflict:

@@ -65,7 +65,11 @@ def define(
     fields |= _validate_routing(validator, origin_aliases, partitioner)
     validator.done()
     source = DeadLetterSource.objects.create(
-        integration=locked_integration, broker=broker, sealed_key=sealing.new_key(), created_at=timezone.now(), **fields
+        integration=locked_integration,
+        broker=broker,
+        sealed_key=sealing.generate_key(),
+        created_at=timezone.now(),
+        **fields,
     )
     _record_event("source.defined", source, {"broker": broker.slug, **fields}, by=by)
     return source

@@ -52,48 +52,48 @@ class Story:
     tags: tuple[str, ...] = ()
 
 
-def people() -> list[DemoPerson]:
+def load_people() -> list[DemoPerson]:
     """Return all users of the demo."""
     rows = _read(HERE / "people.yaml")["people"]
-    return [DemoPerson(**each | {"groups": tuple(each.get("groups", ()))}) for each in rows]
+    return [DemoPerson(**row | {"groups": tuple(row.get("groups", ()))}) for row in rows]
 
 
-def password() -> str:
+def load_password() -> str:
     """Return the password that all of them share."""
     return str(_read(HERE / "people.yaml")["password"])
 
 
-def catalog() -> dict[str, Any]:
+def load_catalog() -> dict[str, Any]:
     """Return the teams, systems, environments and tokens from the file."""
     return _read(HERE / "catalog.yaml")
 
 
-def live() -> dict[str, Any]:
+def load_live_config() -> dict[str, Any]:
     """Return the changes to live settings after the approvals, and the reports of instances."""
     return _read(HERE / "live.yaml")
 
 
-def stories() -> list[Story]:
+def load_stories() -> list[Story]:
     """Return all integrations of the demo by slug."""
-    return [story(path) for path in sorted((HERE / "integrations").glob("*.yaml"))]
+    return [load_story(path) for path in sorted((HERE / "integrations").glob("*.yaml"))]
 
 
-def story(path: Path) -> Story:
+def load_story(path: Path) -> Story:
     """Read the file of one integration. Each revision after the first contains only its changes."""
-    told = _read(path)
-    document, steps = told.pop("document"), []
-    for each in told.pop("revisions"):
-        document = amended(document, each.pop("changes", {}))
-        steps.append(Step(document=document, **each | {"signed": tuple(each.get("signed", ()))}))
-    return Story(**told | {"tags": tuple(told.get("tags", ()))}, steps=tuple(steps))
+    content = _read(path)
+    document, steps = content.pop("document"), []
+    for revision in content.pop("revisions"):
+        document = apply_changes(document, revision.pop("changes", {}))
+        steps.append(Step(document=document, **revision | {"signed": tuple(revision.get("signed", ()))}))
+    return Story(**content | {"tags": tuple(content.get("tags", ()))}, steps=tuple(steps))
 
 
-def signers(story: Story, step: Step) -> dict[str, str]:
+def choose_signers(story: Story, step: Step) -> dict[str, str]:
     """Return who signs for each role: the leads of the parties' teams and of the platform team, and an approver."""
-    teams = {each["slug"]: each for each in catalog()["teams"]}
-    sides = {each["role"]: teams[each["team"]]["people"][0] for each in step.document["parties"]}
-    platform = next(each["people"][0] for each in teams.values() if each.get("is_platform"))
-    approver = next(each.username for each in people() if "approvers" in each.groups)
+    teams = {team["slug"]: team for team in load_catalog()["teams"]}
+    sides = {party["role"]: teams[party["team"]]["people"][0] for party in step.document["parties"]}
+    platform = next(team["people"][0] for team in teams.values() if team.get("is_platform"))
+    approver = next(person.username for person in load_people() if "approvers" in person.groups)
     return {
         "author": story.author,
         "consumer_lead": sides["consumer"],
@@ -103,41 +103,41 @@ def signers(story: Story, step: Step) -> dict[str, str]:
     }
 
 
-def amended(document: Mapping[str, Any], changes: Mapping[str, Any]) -> dict[str, Any]:
+def apply_changes(document: Mapping[str, Any], changes: Mapping[str, Any]) -> dict[str, Any]:
     """Return a copy of the document with the value at each pointer replaced, or added to its list."""
-    whole: dict[str, Any] = _copy(document)
+    new_document: dict[str, Any] = _copy(document)
     for pointer, value in changes.items():
-        *way, last = pointers.split(pointer)
-        here: Any = whole
-        for step in way:
-            here = here[_index(here, step)] if step.startswith("[") else here.setdefault(step, {})
+        *parent_steps, last = pointers.split(pointer)
+        node: Any = new_document
+        for step in parent_steps:
+            node = node[_find_index(node, step)] if step.startswith("[") else node.setdefault(step, {})
         if last.startswith("["):
-            _put(here, last, value)
+            _put(node, last, value)
         else:
-            here[last] = value
-    return whole
+            node[last] = value
+    return new_document
 
 
 def _put(items: list[dict[str, Any]], step: str, value: dict[str, Any]) -> None:
-    if any(_names(each, step) for each in items):
-        items[_index(items, step)] = value
+    if any(_matches_step(entry, step) for entry in items):
+        items[_find_index(items, step)] = value
     else:
         items.append(value)
 
 
-def _index(items: list[dict[str, Any]], step: str) -> int:
-    return next(index for index, each in enumerate(items) if _names(each, step))
+def _find_index(items: list[dict[str, Any]], step: str) -> int:
+    return next(index for index, entry in enumerate(items) if _matches_step(entry, step))
 
 
-def _names(item: Mapping[str, Any], step: str) -> bool:
+def _matches_step(item: Mapping[str, Any], step: str) -> bool:
     """Whether a step of a pointer refers to this item. The key can be any of the fields that lists use."""
     return step.strip("[]") in {str(item.get(key)) for key in ("name", "title", "status", "environment", "topic")}
 
 
 def _copy(value: Any) -> Any:
     if isinstance(value, Mapping):
-        return {name: _copy(each) for name, each in value.items()}
-    return [_copy(each) for each in value] if isinstance(value, list) else value
+        return {name: _copy(member) for name, member in value.items()}
+    return [_copy(element) for element in value] if isinstance(value, list) else value
 
 
 def _read(path: Path) -> dict[str, Any]:

@@ -16,54 +16,62 @@ Fields = dict[str, bytes | str]
 
 
 @dataclass(frozen=True, slots=True)
-class Made:
+class DemoLetter:
     """An entry of the Redis stream."""
 
     died_at: datetime
     fields: Fields
 
 
-def told() -> dict[str, Any]:
+def load_config() -> dict[str, Any]:
     """Return the file's content: where the messages are stored, which values are hidden, and the causes of the
     failures.
     """
-    found: dict[str, Any] = yaml.safe_load((HERE / "letters.yaml").read_text())
-    return found
+    config: dict[str, Any] = yaml.safe_load((HERE / "letters.yaml").read_text())
+    return config
 
 
-def letters(now: datetime) -> list[Made]:
+def generate_letters(now: datetime) -> list[DemoLetter]:
     """Return all dead letters, oldest first."""
-    about, chance = told(), random.Random(20_261_104)  # noqa: S311 - made-up orders, the same each time
-    made = [each for cause in about["causes"] for each in _of(cause, about, chance, now)]
-    return sorted(made, key=lambda each: each.died_at)
+    config, rng = load_config(), random.Random(20_261_104)  # noqa: S311 - made-up orders, the same each time
+    letters = [letter for cause in config["causes"] for letter in _generate_for_cause(cause, config, rng, now)]
+    return sorted(letters, key=lambda letter: letter.died_at)
 
 
-def order(cause: Mapping[str, Any], about: Mapping[str, Any], chance: random.Random, at: datetime) -> Fields:
+def build_order(cause: Mapping[str, Any], config: Mapping[str, Any], rng: random.Random, at: datetime) -> Fields:
     """Return the event of a delivered order, without a failure."""
-    return _alive(_event(cause, about, chance, at), cause, chance)
+    return _build_fields(_build_event(cause, config, rng, at), cause, rng)
 
 
-def _of(cause: Mapping[str, Any], about: Mapping[str, Any], chance: random.Random, now: datetime) -> Iterator[Made]:
-    begun, ended = cause["hours_ago"]
+def _generate_for_cause(
+    cause: Mapping[str, Any], config: Mapping[str, Any], rng: random.Random, now: datetime
+) -> Iterator[DemoLetter]:
+    start_hours_ago, end_hours_ago = cause["hours_ago"]
     for _ in range(cause["letters"]):
-        died_at = now - timedelta(hours=chance.uniform(ended, begun))
-        event = _event(cause, about, chance, died_at)
-        said = {"tenant": about["tenants"][cause["tenant"]], "order": event["subject"], "n": chance.randint(128, 255)}
-        message = cause["message"].format(**said, total=event["data"]["totalCents"])
-        yield Made(died_at, _alive(event, cause, chance) | dead(about, cause["error"], message))
+        failed_at = now - timedelta(hours=rng.uniform(end_hours_ago, start_hours_ago))
+        event = _build_event(cause, config, rng, failed_at)
+        placeholders = {
+            "tenant": config["tenants"][cause["tenant"]],
+            "order": event["subject"],
+            "n": rng.randint(128, 255),
+        }
+        message = cause["message"].format(**placeholders, total=event["data"]["totalCents"])
+        yield DemoLetter(
+            failed_at, _build_fields(event, cause, rng) | build_failure_headers(config, cause["error"], message)
+        )
 
 
-def _event(
-    cause: Mapping[str, Any], about: Mapping[str, Any], chance: random.Random, died_at: datetime
+def _build_event(
+    cause: Mapping[str, Any], config: Mapping[str, Any], rng: random.Random, failed_at: datetime
 ) -> dict[str, Any]:
-    order, cents = _id(chance), chance.randint(900, 21_000)
-    customer = chance.choice(["Anke", "Bram", "Chloé", "Daan", "Eline", "Finn", "Gwen", "Hugo", "Ilse", "Jules"])
+    order, cents = _generate_id(rng), rng.randint(900, 21_000)
+    customer = rng.choice(["Anke", "Bram", "Chloé", "Daan", "Eline", "Finn", "Gwen", "Hugo", "Ilse", "Jules"])
     data: dict[str, Any] = {
         "entityId": order,
-        "tenantId": about["tenants"][cause["tenant"]],
-        "actorId": _id(chance),
-        "customerId": _id(chance),
-        "customerEmail": f"{customer.lower()}.{chance.randint(10, 99)}@mail.example",
+        "tenantId": config["tenants"][cause["tenant"]],
+        "actorId": _generate_id(rng),
+        "customerId": _generate_id(rng),
+        "customerEmail": f"{customer.lower()}.{rng.randint(10, 99)}@mail.example",
         "totalCents": cents,
         "previousState": "on_the_way",
         "newState": "delivered",
@@ -72,12 +80,12 @@ def _event(
         data["totalCents"] = cause["total"].format(euros=cents // 100, cents=cents % 100)
     if "note" in cause:
         data["note"] = cause["note"]
-    sent_at = died_at - timedelta(seconds=chance.randint(20, 90))
+    sent_at = failed_at - timedelta(seconds=rng.randint(20, 90))
     return {
         "specversion": "1.0",
-        "type": about["type"],
-        "source": about["source"],
-        "id": _id(chance),
+        "type": config["type"],
+        "source": config["source"],
+        "id": _generate_id(rng),
         "time": sent_at.astimezone(UTC).isoformat(timespec="milliseconds").replace("+00:00", "Z"),
         "datacontenttype": "application/json",
         "subject": order,
@@ -85,25 +93,25 @@ def _event(
     }
 
 
-def _alive(event: Mapping[str, Any], cause: Mapping[str, Any], chance: random.Random) -> Fields:
+def _build_fields(event: Mapping[str, Any], cause: Mapping[str, Any], rng: random.Random) -> Fields:
     text = json.dumps(event, ensure_ascii=False)
     body = text.replace("on_the_way", "onderweg – café").encode("cp1252") if "body" in cause else text.encode()
     return {
         "body": body,
         "message-id": event["id"],
         "content-type": "application/cloudevents+json",
-        "traceparent": f"00-{chance.randbytes(16).hex()}-{chance.randbytes(8).hex()}-01",
+        "traceparent": f"00-{rng.randbytes(16).hex()}-{rng.randbytes(8).hex()}-01",
     }
 
 
-def dead(about: Mapping[str, Any], error: str, message: str) -> Fields:
+def build_failure_headers(config: Mapping[str, Any], error: str, message: str) -> Fields:
     """Return the headers that a consumer with SmallRye adds to a message that it could not process."""
     return {
         "dead-letter-reason": message,
         "dead-letter-exception-class-name": error,
-        "dead-letter-topic": about["topic"],
+        "dead-letter-topic": config["topic"],
     }
 
 
-def _id(chance: random.Random) -> str:
-    return str(uuid.UUID(bytes=chance.randbytes(16), version=4))
+def _generate_id(rng: random.Random) -> str:
+    return str(uuid.UUID(bytes=rng.randbytes(16), version=4))

@@ -9,7 +9,7 @@ from typing import Any, get_args
 from pydantic import TypeAdapter, ValidationError
 
 from .. import quantities
-from ..names import spelled
+from ..names import transliterate
 from ..quantities import format_iso
 from ..record import contracts
 from ..record.base import Url
@@ -58,7 +58,7 @@ def as_list(value: Any) -> list[Any]:
 
 def to_slug(value: Any) -> str | None:
     """Convert a name such as `Streetlights Kafka API` to streetlights-kafka-api."""
-    slug = re.sub(r"[^a-z0-9.]+", "-", spelled(as_text(value)[:1_000]).lower()).strip("-.")
+    slug = re.sub(r"[^a-z0-9.]+", "-", transliterate(as_text(value)[:1_000]).lower()).strip("-.")
     return slug[:80].strip("-.") or None
 
 
@@ -81,7 +81,7 @@ def pick_value(schema: Any) -> str | None:
 
 def to_kebab_case(value: Any) -> str | None:
     """Convert a name such as `createPaymentIntent` to create-payment-intent."""
-    text = spelled(as_text(value)[:1_000])
+    text = transliterate(as_text(value)[:1_000])
     return to_slug(re.sub(r"(?<=[a-z0-9])(?=[A-Z])|(?<=[A-Z])(?=[A-Z][a-z])", "-", text))
 
 

@@ -10,7 +10,7 @@ from ..record.monitoring import Monitoring
 from ..record.policy import LIVE_PARTS, Retry
 from ..record.topics import Topic
 
-__all__ = ["compile_settings", "served_part"]
+__all__ = ["compile_settings", "extract_served_part"]
 
 
 _SERVED = ("name", "protocol", "consumer", "provider", "idempotent", "idempotency_header", "errors")
@@ -26,28 +26,30 @@ def compile_settings(
     Shape: {"contracts": {name: {...}}, "topics": {name: {...}}, "tracing": {...}}. Values the record doesn't state are
     omitted; there are no defaults. `forced` names contracts whose circuit breaker an override keeps open or closed.
     """
-    contracts = {each.name: _contract(each, environment) for each in record.contracts if each.name}
+    contracts = {
+        contract.name: _compile_contract(contract, environment) for contract in record.contracts if contract.name
+    }
     for name, state in forced.items():
         contracts[name]["circuit_breaker"] = {**contracts[name].get("circuit_breaker", {}), "forced": state}
-    topics = {each.name: _topic(each, record) for each in record.topics if each.name}
-    return {"contracts": contracts, "topics": topics, "tracing": _tracing(record, environment)}
+    topics = {topic.name: _compile_topic(topic, record) for topic in record.topics if topic.name}
+    return {"contracts": contracts, "topics": topics, "tracing": _compile_tracing(record, environment)}
 
 
-def served_part(record: DesignRecord, environment: str) -> DesignRecord:
+def extract_served_part(record: DesignRecord, environment: str) -> DesignRecord:
     """Return only the parts of a record that its settings in an environment are compiled from. Releases differ only if
     these do.
     """
     contracts = (
         Contract(
-            **{name: getattr(each, name) for name in _SERVED},
-            base_urls=tuple(url for url in each.base_urls if url.environment == environment),
-            policy=each.policy.inside(environment),
+            **{name: getattr(contract, name) for name in _SERVED},
+            base_urls=tuple(url for url in contract.base_urls if url.environment == environment),
+            policy=contract.policy.inside(environment),
         )
-        for each in record.contracts
-        if each.name
+        for contract in record.contracts
+        if contract.name
     )
     tracing = record.monitoring.tracing
-    sampling = tuple(each for each in tracing.sampling if each.environment == environment)
+    sampling = tuple(rate for rate in tracing.sampling if rate.environment == environment)
     return DesignRecord(
         contracts=tuple(contracts),
         topics=record.topics,
@@ -57,10 +59,10 @@ def served_part(record: DesignRecord, environment: str) -> DesignRecord:
     )
 
 
-def _contract(contract: Contract, environment: str) -> dict[str, Any]:
+def _compile_contract(contract: Contract, environment: str) -> dict[str, Any]:
     policy = contract.policy.inside(environment)
-    endpoint = next((each.url for each in contract.base_urls if each.environment == environment), None)
-    stated = {
+    endpoint = next((base_url.url for base_url in contract.base_urls if base_url.environment == environment), None)
+    fields = {
         "protocol": contract.protocol,
         "consumer": contract.consumer,
         "provider": contract.provider,
@@ -68,25 +70,25 @@ def _contract(contract: Contract, environment: str) -> dict[str, Any]:
         "idempotent": contract.idempotent,
         "idempotency_header": contract.idempotency_header,
         **{name: dump(getattr(policy, name)) for name in LIVE_PARTS},
-        "errors": [_error(row) for row in dump(contract.errors)],
+        "errors": [_compile_error(row) for row in dump(contract.errors)],
     }
-    stated["retry"] |= _waits(policy.retry)
-    return _present(stated)
+    fields["retry"] |= _compile_delays(policy.retry)
+    return _drop_empty(fields)
 
 
-def _error(row: dict[str, Any]) -> dict[str, Any]:
+def _compile_error(row: dict[str, Any]) -> dict[str, Any]:
     return {name: row[name] for name in ("status", "code", "action") if name in row}
 
 
-def _waits(retry: Retry) -> dict[str, Any]:
+def _compile_delays(retry: Retry) -> dict[str, Any]:
     """Compute the delays, so that clients needn't implement the three strategies."""
     waits = retry.waits_ms()
     return {} if waits is None else {"delays_ms": list(waits)}
 
 
-def _topic(topic: Topic, record: DesignRecord) -> dict[str, Any]:
-    order = next((each for each in record.ordering if each.topic == topic.name), None)
-    return _present(
+def _compile_topic(topic: Topic, record: DesignRecord) -> dict[str, Any]:
+    order = next((ordering for ordering in record.ordering if ordering.topic == topic.name), None)
+    return _drop_empty(
         {
             "broker": topic.broker,
             "kind": topic.kind,
@@ -99,11 +101,11 @@ def _topic(topic: Topic, record: DesignRecord) -> dict[str, Any]:
     )
 
 
-def _tracing(record: DesignRecord, environment: str) -> dict[str, Any]:
+def _compile_tracing(record: DesignRecord, environment: str) -> dict[str, Any]:
     tracing = record.monitoring.tracing
-    percent = next((each.percent for each in tracing.sampling if each.environment == environment), None)
-    return _present({"headers": list(tracing.headers), "sampling_percent": percent})
+    percent = next((rate.percent for rate in tracing.sampling if rate.environment == environment), None)
+    return _drop_empty({"headers": list(tracing.headers), "sampling_percent": percent})
 
 
-def _present(values: dict[str, Any]) -> dict[str, Any]:
+def _drop_empty(values: dict[str, Any]) -> dict[str, Any]:
     return {name: value for name, value in values.items() if value not in (None, {}, [])}

@@ -11,23 +11,23 @@ from typing import Any
 import psycopg
 
 from . import reading, snapshot_file
-from .reading import Database, Held, Marks
+from .reading import Database, FeedState, Marks
 from .snapshot import Change, Key
-from .wire import Prepared, Release, prepared
+from .wire import PreparedResponse, Release, prepare_release
 
 log = logging.getLogger(__name__)
 
-ASK_EVERY_S = 0.4
+POLL_EVERY_S = 0.4
 """The polling interval in seconds without hints. A revoked token may work for this much longer."""
 PAUSE_S = 0.01
 """Hints within this many seconds are handled by one query."""
-ALL_AGAIN_S = 300.0
+RELOAD_EVERY_S = 300.0
 """How often everything is read again, in seconds. Catches changes without a new number, such as a renamed integration.
 """
 NOTE_EVERY_S = 60.0
 CONFIRM_EVERY_S = 10.0
 LIMITS: Any = {"options": "-c statement_timeout=10000"}
-PATIENCE = {
+CONNECTION_TIMEOUTS = {
     "connect_timeout": 3,
     "keepalives_idle": 5,
     "keepalives_interval": 2,
@@ -40,166 +40,185 @@ class Feed(threading.Thread):
     """Reads all settings in force, and then newer ones, as long as the process runs."""
 
     def __init__(
-        self, url: str, deliver: Callable[[Change], None], *, file: Path, used: Callable[[], Iterable[int]] = tuple
+        self,
+        url: str,
+        deliver: Callable[[Change], None],
+        *,
+        file: Path,
+        get_used_tokens: Callable[[], Iterable[int]] = tuple,
     ) -> None:
         super().__init__(name="feed", daemon=True)
-        self.url, self.deliver, self.file, self.used = url, deliver, file, used
-        self.held = Held()
+        self.url, self.deliver, self.file, self.get_used_tokens = url, deliver, file, get_used_tokens
+        self.state = FeedState()
         self.turn = 0
         """The number of the last round. Everything committed before a round starts is included in its change."""
         self.is_up = False
-        self.bell = threading.Event()
-        self.ended = threading.Event()
-        self.all_due_at = self.note_due_at = self.keep_due_at = self.confirm_due_at = 0.0
-        self.is_unkept = False
+        self.wake_event = threading.Event()
+        self.stop_event = threading.Event()
+        self.reload_due_at = self.note_due_at = self.save_due_at = self.confirm_due_at = 0.0
+        self.is_unsaved = False
 
     # --- called by others ---------------------------------------------------------------------------------------
 
     def wake(self) -> None:
-        self.bell.set()
+        self.wake_event.set()
 
     def stop(self) -> None:
-        self.ended.set()
-        self.bell.set()
+        self.stop_event.set()
+        self.wake_event.set()
 
-    def recall(self) -> Change | None:
+    def load_from_disk(self) -> Change | None:
         """Return the settings that the previous process saved to disk."""
-        found = snapshot_file.load(self.file)
-        if found is None:
+        saved_snapshot = snapshot_file.load(self.file)
+        if saved_snapshot is None:
             return None
-        self.held, verified_at = found
-        everything = _ready(in_order(self.held.releases.values()))
-        return Change(0, verified_at, numbers(self.held.marks), everything, (), self.held.tokens)
+        self.state, verified_at = saved_snapshot
+        prepared_releases = _prepare_all(sort_releases(self.state.releases.values()))
+        return Change(0, verified_at, get_numbers(self.state.marks), prepared_releases, (), self.state.tokens)
 
     # --- the thread ---------------------------------------------------------------------------------------------
 
     def run(self) -> None:
-        while not self.ended.is_set():
+        while not self.stop_event.is_set():
             try:
-                with _connected(self.url) as database:
+                with _connect(self.url) as database:
                     self._follow(database)
-            except (psycopg.Error, reading.Older, OSError) as problem:
+            except (psycopg.Error, reading.DatabaseBehindError, OSError) as error:
                 if self.is_up or self.turn <= 1:
-                    log.error("settings are served as last read: %s", _said(problem))
+                    log.error("settings are served as last read: %s", _describe_error(error))
                 self.is_up = False
-                self.ended.wait(random.uniform(0.3, 0.7))  # noqa: S311 - so that fronts do not ask in step
+                self.stop_event.wait(random.uniform(0.3, 0.7))  # noqa: S311 - so that fronts do not ask in step
             finally:
-                self._keep()
+                self._save()
 
     def _follow(self, database: Database) -> None:
-        reading.require_same_history(database, self.held, reading.marks(database))
-        while not self.ended.is_set():
-            self.bell.clear()
+        reading.require_same_history(database, self.state, reading.read_marks(database))
+        while not self.stop_event.is_set():
+            self.wake_event.clear()
             self.turn += 1
-            self.deliver(self._look(database))
+            self.deliver(self._poll(database))
             if not self.is_up:
-                log.info("settings follow the database: %s releases in force", len(self.held.releases))
+                log.info("settings follow the database: %s releases in force", len(self.state.releases))
             self.is_up = True
-            self._look_after(database)
-            self.ended.wait(PAUSE_S)
-            self.bell.wait(ASK_EVERY_S)
+            self._do_housekeeping(database)
+            self.stop_event.wait(PAUSE_S)
+            self.wake_event.wait(POLL_EVERY_S)
 
-    def _look(self, database: Database) -> Change:
+    def _poll(self, database: Database) -> Change:
         """Return what is new. Reads everything in the first round, at regular intervals, and after a change of the
         epoch.
         """
         now, turn = time.time(), self.turn
-        reached = reading.marks(database)
-        if time.monotonic() >= self.all_due_at or not self._goes_on(reached):
-            return self._all(database, now, turn)
-        put = tuple(self._newer(database, reached))
-        tokens = reading.tokens(database) if reached.tokens != self.held.marks.tokens else None
-        self.is_unkept |= reached != self.held.marks
-        self.held.marks = reached
-        self.held.releases |= {(each.environment, each.integration): each for each in put}
+        marks = reading.read_marks(database)
+        if time.monotonic() >= self.reload_due_at or not self._continues_state(marks):
+            return self._reload(database, now, turn)
+        new_releases = tuple(self._read_newer(database, marks))
+        tokens = reading.read_tokens(database) if marks.tokens != self.state.marks.tokens else None
+        self.is_unsaved |= marks != self.state.marks
+        self.state.marks = marks
+        self.state.releases |= {(release.environment, release.integration): release for release in new_releases}
         if tokens is not None:
-            self.held.tokens = tokens
-        return Change(turn, now, numbers(reached), _ready(put), (), tokens)
+            self.state.tokens = tokens
+        return Change(turn, now, get_numbers(marks), _prepare_all(new_releases), (), tokens)
 
-    def _all(self, database: Database, now: float, turn: int) -> Change:
-        before = self.held
-        reading.require_same_history(database, before, reading.marks(database))
-        found = reading.everything(database, before)
-        changed = {(each.environment, each.number): each for each in _changed(before, found)}
-        if self._goes_on(found.marks):
+    def _reload(self, database: Database, now: float, turn: int) -> Change:
+        before = self.state
+        reading.require_same_history(database, before, reading.read_marks(database))
+        new_state = reading.read_all(database, before)
+        changed_releases = {
+            (release.environment, release.number): release for release in _find_changed(before, new_state)
+        }
+        if self._continues_state(new_state.marks):
             # Clients that follow changes also receive releases that were already replaced by newer ones.
-            changed |= {(each.environment, each.number): each for each in self._newer(database, found.marks)}
-        gone: tuple[Key, ...] = tuple(key for key in before.releases if key not in found.releases)
-        self.held, self.is_unkept = found, True
-        self.all_due_at = time.monotonic() + ALL_AGAIN_S
-        return Change(turn, now, numbers(found.marks), _ready(in_order(changed.values())), gone, found.tokens)
-
-    def _goes_on(self, reached: Marks) -> bool:
-        """Whether the database continues from the state held: the same epoch, and no lower number."""
-        now = reached.environments
-        return all(
-            name in now and now[name].epoch == mark.epoch and now[name].number >= mark.number
-            for name, mark in self.held.marks.environments.items()
+            changed_releases |= {
+                (release.environment, release.number): release
+                for release in self._read_newer(database, new_state.marks)
+            }
+        removed_keys: tuple[Key, ...] = tuple(key for key in before.releases if key not in new_state.releases)
+        self.state, self.is_unsaved = new_state, True
+        self.reload_due_at = time.monotonic() + RELOAD_EVERY_S
+        return Change(
+            turn,
+            now,
+            get_numbers(new_state.marks),
+            _prepare_all(sort_releases(changed_releases.values())),
+            removed_keys,
+            new_state.tokens,
         )
 
-    def _newer(self, database: Database, reached: Marks) -> Iterator[Release]:
-        held = self.held.marks.environments
-        for name, mark in reached.environments.items():
-            above = held[name].number if name in held else 0
-            if mark.number > above:
-                yield from reading.newer(database, name, above, mark.number)
+    def _continues_state(self, marks: Marks) -> bool:
+        """Whether the database continues from the state held: the same epoch, and no lower number."""
+        current_marks = marks.environments
+        return all(
+            name in current_marks
+            and current_marks[name].epoch == mark.epoch
+            and current_marks[name].number >= mark.number
+            for name, mark in self.state.marks.environments.items()
+        )
 
-    def _look_after(self, database: Database) -> None:
+    def _read_newer(self, database: Database, marks: Marks) -> Iterator[Release]:
+        known_marks = self.state.marks.environments
+        for name, mark in marks.environments.items():
+            above = known_marks[name].number if name in known_marks else 0
+            if mark.number > above:
+                yield from reading.read_newer(database, name, above, mark.number)
+
+    def _do_housekeeping(self, database: Database) -> None:
         """Do the less urgent work: save the file, and record when tokens were used."""
         now = time.monotonic()
-        if self.is_unkept and now >= self.keep_due_at:
-            self._keep()
-        elif now >= self.confirm_due_at and not self.is_unkept:
+        if self.is_unsaved and now >= self.save_due_at:
+            self._save()
+        elif now >= self.confirm_due_at and not self.is_unsaved:
             self.confirm_due_at = now + CONFIRM_EVERY_S
             snapshot_file.confirm(self.file)
         if now >= self.note_due_at:
             self.note_due_at = now + NOTE_EVERY_S
-            if ids := list(self.used()):
+            if ids := list(self.get_used_tokens()):
                 reading.note_use(database, ids)
 
-    def _keep(self) -> None:
+    def _save(self) -> None:
         """Write the file. The larger it is, the less often it is written."""
-        if not self.is_unkept:
+        if not self.is_unsaved:
             return
-        began = time.monotonic()
+        started_at = time.monotonic()
         try:
-            snapshot_file.save(self.file, self.held)
-            self.is_unkept = False
-        except OSError as problem:
-            log.error("the snapshot cannot be kept in %s: %s", self.file, problem.strerror)
-        self.keep_due_at = time.monotonic() + 20 * (time.monotonic() - began)
+            snapshot_file.save(self.file, self.state)
+            self.is_unsaved = False
+        except OSError as error:
+            log.error("the snapshot cannot be kept in %s: %s", self.file, error.strerror)
+        self.save_due_at = time.monotonic() + 20 * (time.monotonic() - started_at)
 
 
-def _connected(url: str) -> Database:
+def _connect(url: str) -> Database:
     """Connect in a way that also works with PgBouncer, which rejects session settings and may send each statement to
     another server.
     """
-    shared: Any = PATIENCE | {"autocommit": True, "prepare_threshold": None}
+    options: Any = CONNECTION_TIMEOUTS | {"autocommit": True, "prepare_threshold": None}
     try:
-        return psycopg.connect(url, **shared, **LIMITS)
-    except psycopg.OperationalError as refused:
-        if "unsupported startup parameter" not in str(refused):
+        return psycopg.connect(url, **options, **LIMITS)
+    except psycopg.OperationalError as error:
+        if "unsupported startup parameter" not in str(error):
             raise
-        return psycopg.connect(url, **shared)
+        return psycopg.connect(url, **options)
 
 
-def in_order(releases: Iterable[Release]) -> list[Release]:
-    return sorted(releases, key=lambda each: (each.environment, each.number))
+def sort_releases(releases: Iterable[Release]) -> list[Release]:
+    return sorted(releases, key=lambda release: (release.environment, release.number))
 
 
-def numbers(reached: Marks) -> dict[str, int]:
-    return {name: mark.number for name, mark in reached.environments.items()}
+def get_numbers(marks: Marks) -> dict[str, int]:
+    return {name: mark.number for name, mark in marks.environments.items()}
 
 
-def _ready(releases: Iterable[Release]) -> tuple[tuple[Release, Prepared], ...]:
-    return tuple((each, prepared(each)) for each in releases)
+def _prepare_all(releases: Iterable[Release]) -> tuple[tuple[Release, PreparedResponse], ...]:
+    return tuple((release, prepare_release(release)) for release in releases)
 
 
-def _changed(before: Held, now: Held) -> Iterator[Release]:
-    yield from (each for key, each in now.releases.items() if before.releases.get(key) != each)
+def _find_changed(before: FeedState, after: FeedState) -> Iterator[Release]:
+    yield from (release for key, release in after.releases.items() if before.releases.get(key) != release)
 
 
-def _said(problem: Exception) -> str:
-    if isinstance(problem, reading.Older):
-        return f"{problem}. If the database was restored, run manage.py raise_epoch"
-    return type(problem).__name__
+def _describe_error(error: Exception) -> str:
+    if isinstance(error, reading.DatabaseBehindError):
+        return f"{error}. If the database was restored, run manage.py raise_epoch"
+    return type(error).__name__

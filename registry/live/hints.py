@@ -13,29 +13,29 @@ log = logging.getLogger(__name__)
 
 CHANNEL = "registry:releases"
 """The channel for hints about new releases: {"environment", "integration", "number"}."""
-AGAIN_AFTER_S = 1.0
+RETRY_AFTER_S = 1.0
 
 
-class Hints(threading.Thread):
+class HintListener(threading.Thread):
     """Calls `wake` for each published hint, as long as the process runs."""
 
     def __init__(self, url: str, wake: Callable[[], None]) -> None:
         super().__init__(name="hints", daemon=True)
         self.url, self.wake = url, wake
-        self.ended = threading.Event()
+        self.stop_event = threading.Event()
 
     def run(self) -> None:
-        is_new = True
-        while not self.ended.is_set():
+        should_log = True
+        while not self.stop_event.is_set():
             try:
                 self._listen()
-            except (redis.RedisError, OSError) as problem:
-                if is_new:
-                    log.warning("no hints of releases: %s. They are found by asking.", type(problem).__name__)
-                is_new = False
-                self.ended.wait(AGAIN_AFTER_S)
+            except (redis.RedisError, OSError) as error:
+                if should_log:
+                    log.warning("no hints of releases: %s. They are found by asking.", type(error).__name__)
+                should_log = False
+                self.stop_event.wait(RETRY_AFTER_S)
             else:
-                is_new = True
+                should_log = True
 
     def _listen(self) -> None:
         with redis.Redis.from_url(self.url, socket_connect_timeout=2, socket_timeout=20) as client:
@@ -43,7 +43,7 @@ class Hints(threading.Thread):
             pubsub.subscribe(CHANNEL)
             self.wake()
             for quiet_s in itertools.count(1):
-                if self.ended.is_set():
+                if self.stop_event.is_set():
                     return
                 if pubsub.get_message(timeout=1):
                     self.wake()
@@ -52,4 +52,4 @@ class Hints(threading.Thread):
                     pubsub.ping()
 
     def stop(self) -> None:
-        self.ended.set()
+        self.stop_event.set()

@@ -15,17 +15,17 @@ from ..record.policy import LIVE_PARTS
 from ..rules import check
 
 FORCED = ("open", "closed")
-AGREED = frozenset({"provider_requests_per_minute", "provider_limit_is_shared"})
+PROVIDER_FIELDS = frozenset({"provider_requests_per_minute", "provider_limit_is_shared"})
 """Facts about the provider. They limit an override, but can't be overridden."""
 FIELDS: dict[str, tuple[str, ...]] = {
-    part: tuple(name for name in kind.model_fields if name not in AGREED) for part, kind in LIVE_PARTS.items()
+    part: tuple(name for name in kind.model_fields if name not in PROVIDER_FIELDS) for part, kind in LIVE_PARTS.items()
 }
 """The fields that can be overridden, by part of the policy."""
 Patch = Mapping[str, Any]
 
 
 @dataclass(frozen=True, slots=True)
-class Overridden:
+class OverriddenRecord:
     """A record with the values of one environment and an override."""
 
     record: DesignRecord
@@ -36,44 +36,47 @@ class Overridden:
     """The normalized patch, which only contains valid fields and values."""
 
 
-def overridden(record: DesignRecord, environment: str, patch: Patch) -> Overridden:
+def apply_override(record: DesignRecord, environment: str, patch: Patch) -> OverriddenRecord:
     """Apply `patch` to the record. Raises InvalidRecord with one problem for each invalid value."""
-    problems = list(_misplaced(record, patch))
+    problems = list(_check_patch_keys(record, patch))
     if problems:
         raise InvalidRecord(problems)
-    base, over = inside(record, environment), laid_over(record, environment, patch)
-    _hold_to_rules(base, over.record)
-    if over.record == base and not over.forced:
+    base, overlay = narrow_to_environment(record, environment), apply_patch(record, environment, patch)
+    _require_no_new_errors(base, overlay.record)
+    if overlay.record == base and not overlay.forced:
         raise InvalidRecord([Problem("contracts", "are unchanged", "Change a value, or force a breaker.")])
-    return over
+    return overlay
 
 
-def laid_over(record: DesignRecord, environment: str, patch: Patch) -> Overridden:
+def apply_patch(record: DesignRecord, environment: str, patch: Patch) -> OverriddenRecord:
     """Apply a patch accepted earlier, for display. Only types are checked, because the rules may have changed."""
-    asked: dict[str, Any] = patch["contracts"]
-    document = dump(inside(record, environment))
+    contract_patches: dict[str, Any] = patch["contracts"]
+    document = dump(narrow_to_environment(record, environment))
     for contract in document["contracts"]:
-        for part, values in asked.get(contract.get("name"), {}).items():
-            there = contract.setdefault("policy", {}).setdefault(part, {})
-            contract["policy"][part] = there | {name: value for name, value in values.items() if name != "forced"}
-    laid = parse(document)
+        for part, values in contract_patches.get(contract.get("name"), {}).items():
+            current_values = contract.setdefault("policy", {}).setdefault(part, {})
+            contract["policy"][part] = current_values | {
+                name: value for name, value in values.items() if name != "forced"
+            }
+    patched_record = parse(document)
     forced = {
         name: parts["circuit_breaker"]["forced"]
-        for name, parts in asked.items()
+        for name, parts in contract_patches.items()
         if parts.get("circuit_breaker", {}).get("forced")
     }
-    return Overridden(laid, forced, _kept(laid, asked))
+    return OverriddenRecord(patched_record, forced, _normalize_patch(patched_record, contract_patches))
 
 
-def inside(record: DesignRecord, environment: str) -> DesignRecord:
+def narrow_to_environment(record: DesignRecord, environment: str) -> DesignRecord:
     """Return the record with the policies of one environment."""
     contracts = (
-        each.model_copy(update={"policy": each.policy.inside(environment)}, deep=False) for each in record.contracts
+        contract.model_copy(update={"policy": contract.policy.inside(environment)}, deep=False)
+        for contract in record.contracts
     )
     return record.model_copy(update={"contracts": tuple(contracts)})
 
 
-def _misplaced(record: DesignRecord, patch: Patch) -> Iterator[Problem]:
+def _check_patch_keys(record: DesignRecord, patch: Patch) -> Iterator[Problem]:
     """Yield a problem for each key that isn't part of a policy."""
     contracts = patch.get("contracts")
     for name in patch:
@@ -82,64 +85,68 @@ def _misplaced(record: DesignRecord, patch: Patch) -> Iterator[Problem]:
     if not isinstance(contracts, dict) or not contracts:
         yield Problem("contracts", "is missing", "Name a contract and what of its policy changes.")
         return
-    known = [each.name for each in record.contracts if each.name]
+    contract_names = [contract.name for contract in record.contracts if contract.name]
     for name, parts in contracts.items():
-        here = f"contracts[{str(name)[:100]}]"
-        if name not in known:
-            yield Problem(here, "is not a contract of this integration", f"Valid values: {', '.join(known)}.")
+        contract_path = f"contracts[{str(name)[:100]}]"
+        if name not in contract_names:
+            yield Problem(
+                contract_path, "is not a contract of this integration", f"Valid values: {', '.join(contract_names)}."
+            )
         elif not isinstance(parts, dict) or not parts:
-            yield Problem(here, "is empty", f"Name one of {', '.join(LIVE_PARTS)}.")
+            yield Problem(contract_path, "is empty", f"Name one of {', '.join(LIVE_PARTS)}.")
         else:
-            yield from _misplaced_in(here, parts)
+            yield from _check_policy_keys(contract_path, parts)
 
 
-def _misplaced_in(here: str, parts: dict[str, Any]) -> Iterator[Problem]:
+def _check_policy_keys(contract_path: str, parts: dict[str, Any]) -> Iterator[Problem]:
     for part, values in parts.items():
-        there = f"{here}.policy.{str(part)[:100]}"
+        part_path = f"{contract_path}.policy.{str(part)[:100]}"
         if part not in FIELDS:
-            yield Problem(there, "cannot be overridden", f"Only {', '.join(LIVE_PARTS)} can.")
+            yield Problem(part_path, "cannot be overridden", f"Only {', '.join(LIVE_PARTS)} can.")
         elif not isinstance(values, dict) or not values:
-            yield Problem(there, "is empty", f"Name one of {', '.join(FIELDS[part])}.")
+            yield Problem(part_path, "is empty", f"Name one of {', '.join(FIELDS[part])}.")
         else:
             for name, value in values.items():
                 if part == "circuit_breaker" and name == "forced":
                     if value not in FORCED:
-                        yield Problem(f"{there}.forced", "is not a state", "Write open or closed.")
-                elif name in AGREED:
-                    yield Problem(f"{there}.{name}", "belongs to the provider", "An override cannot change that.")
+                        yield Problem(f"{part_path}.forced", "is not a state", "Write open or closed.")
+                elif name in PROVIDER_FIELDS:
+                    yield Problem(f"{part_path}.{name}", "belongs to the provider", "An override cannot change that.")
                 elif name not in FIELDS[part]:
                     yield Problem(
-                        f"{there}.{str(name)[:100]}", "is not a setting", f"Known: {', '.join(FIELDS[part])}."
+                        f"{part_path}.{str(name)[:100]}", "is not a setting", f"Known: {', '.join(FIELDS[part])}."
                     )
 
 
-def _hold_to_rules(base: DesignRecord, laid: DesignRecord) -> None:
+def _require_no_new_errors(base: DesignRecord, patched_record: DesignRecord) -> None:
     """Raise an error if the override causes errors that the record didn't have before."""
-    known = {each.key for each in _errors(base)}
-    new = [each for each in _errors(laid) if each.key not in known]
-    if new:
-        raise InvalidRecord([Problem(each.path, each.message.rstrip("."), each.fix) for each in new])
+    old_keys = {finding.key for finding in _find_errors(base)}
+    new_errors = [finding for finding in _find_errors(patched_record) if finding.key not in old_keys]
+    if new_errors:
+        raise InvalidRecord([Problem(finding.path, finding.message.rstrip("."), finding.fix) for finding in new_errors])
 
 
-def _errors(record: DesignRecord) -> Iterator[Any]:
-    return (each for each in check(record) if each.severity == Severity.ERROR)
+def _find_errors(record: DesignRecord) -> Iterator[Any]:
+    return (finding for finding in check(record) if finding.severity == Severity.ERROR)
 
 
-def _kept(laid: DesignRecord, asked: dict[str, Any]) -> dict[str, Any]:
-    found = {each.name: each for each in laid.contracts if each.name}
+def _normalize_patch(patched_record: DesignRecord, contract_patches: dict[str, Any]) -> dict[str, Any]:
+    contracts = {contract.name: contract for contract in patched_record.contracts if contract.name}
     return {
         "contracts": {
-            name: {part: _values(found[name], part, values) for part, values in parts.items()}
-            for name, parts in asked.items()
+            name: {part: _normalize_values(contracts[name], part, values) for part, values in parts.items()}
+            for name, parts in contract_patches.items()
         }
     }
 
 
-def _values(contract: Contract, part: str, asked: dict[str, Any]) -> dict[str, Any]:
-    there: Part = getattr(contract.policy, part)
-    return {name: asked[name] if name == "forced" else _value(getattr(there, name)) for name in asked}
+def _normalize_values(contract: Contract, part: str, part_patch: dict[str, Any]) -> dict[str, Any]:
+    policy_part: Part = getattr(contract.policy, part)
+    return {
+        name: part_patch[name] if name == "forced" else _dump_value(getattr(policy_part, name)) for name in part_patch
+    }
 
 
-def _value(value: Any) -> Any:
+def _dump_value(value: Any) -> Any:
     """Return the value for a merge patch, in which null removes a value."""
     return None if value in (None, ()) else dump(value)

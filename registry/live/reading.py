@@ -47,18 +47,18 @@ NEWER = f"""
     JOIN registry_integration integration ON integration.id = release.integration_id
     WHERE environment.slug = %s AND release.number > %s AND release.number <= %s ORDER BY release.number
 """  # noqa: S608 - our own text
-SEEN = """
+RELEASE_HASH = """
     SELECT release.sha256 FROM registry_release release
     JOIN registry_environment environment ON environment.id = release.environment_id
     WHERE environment.slug = %s AND release.number = %s
 """
-USED = """
+NOTE_USE = """
     UPDATE registry_token SET last_used_at = now()
     WHERE id = ANY(%s) AND (last_used_at IS NULL OR last_used_at < now() - interval '1 minute')
 """
 
 
-class Older(Exception):
+class DatabaseBehindError(Exception):
     """The database is older than what was already served from it, and the epoch wasn't raised."""
 
 
@@ -79,75 +79,77 @@ class Marks:
 
 
 @dataclass(slots=True)
-class Held:
+class FeedState:
     """Everything read so far. Only used by the thread that reads."""
 
     marks: Marks = field(default_factory=Marks)
     releases: dict[Key, Release] = field(default_factory=dict)
     tokens: tuple[TokenRow, ...] = ()
 
-    def newest_of(self, environment: str) -> Release | None:
-        ours = (each for each in self.releases.values() if each.environment == environment)
-        return max(ours, key=lambda each: each.number, default=None)
+    def find_newest(self, environment: str) -> Release | None:
+        releases = (release for release in self.releases.values() if release.environment == environment)
+        return max(releases, key=lambda release: release.number, default=None)
 
 
-def marks(database: Database) -> Marks:
+def read_marks(database: Database) -> Marks:
     """Read the latest numbers, with one query on two small tables."""
     rows = database.execute(MARKS).fetchall()
     tokens = next((number for slug, number, _ in rows if not slug), 0)
     return Marks(tokens, {slug: Mark(number, epoch) for slug, number, epoch in rows if slug})
 
 
-def tokens(database: Database) -> tuple[TokenRow, ...]:
+def read_tokens(database: Database) -> tuple[TokenRow, ...]:
     rows = database.execute(TOKENS).fetchall()
     return tuple(TokenRow(row[0], row[1], row[2], row[3], float(row[4])) for row in rows)
 
 
-def newer(database: Database, environment: str, above: int, up_to: int) -> list[Release]:
+def read_newer(database: Database, environment: str, above: int, up_to: int) -> list[Release]:
     """Return all releases of an environment with a number above `above`, up to `up_to`."""
-    return [_release(row, bytes(row[-1])) for row in database.execute(NEWER, [environment, above, up_to])]
+    return [_build_release(row, bytes(row[-1])) for row in database.execute(NEWER, [environment, above, up_to])]
 
 
-def everything(database: Database, known: Held) -> Held:
+def read_all(database: Database, state: FeedState) -> FeedState:
     """Read everything in force in one consistent snapshot. Bodies that are already known aren't read again."""
     database.execute("BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY")
     try:
-        reached = marks(database)
+        marks = read_marks(database)
         rows = database.execute(IN_FORCE).fetchall()
-        unknown = [row[-1] for row in rows if _body_of(row, known) is None]
+        unknown = [row[-1] for row in rows if _find_known_body(row, state) is None]
         bodies = {key: bytes(body) for key, body in database.execute(BODIES, [unknown])} if unknown else {}
-        releases = (_release(row, _body_of(row, known) or bodies[row[-1]]) for row in rows)
-        return Held(reached, {(each.environment, each.integration): each for each in releases}, tokens(database))
+        releases = (_build_release(row, _find_known_body(row, state) or bodies[row[-1]]) for row in rows)
+        return FeedState(
+            marks, {(release.environment, release.integration): release for release in releases}, read_tokens(database)
+        )
     finally:
         database.execute("COMMIT")
 
 
-def require_same_history(database: Database, held: Held, reached: Marks) -> None:
+def require_same_history(database: Database, state: FeedState, marks: Marks) -> None:
     """Raise Older if the database lacks releases that were already read from it, unless a higher epoch shows that it
     was restored.
     """
-    for environment, before in held.marks.environments.items():
-        now = reached.environments.get(environment)
-        if now is not None and now.epoch > before.epoch:
+    for environment, before in state.marks.environments.items():
+        current = marks.environments.get(environment)
+        if current is not None and current.epoch > before.epoch:
             continue
-        if before.number and (now is None or (now.epoch, now.number) < (before.epoch, before.number)):
-            raise Older(f"{environment} is at {now and now.number}, and was at {before.number}")
-        newest = held.newest_of(environment)
-        if newest and database.execute(SEEN, [environment, newest.number]).fetchone() != (newest.sha256,):
-            raise Older(f"release {newest.number} of {environment} is another one than was served")
+        if before.number and (current is None or (current.epoch, current.number) < (before.epoch, before.number)):
+            raise DatabaseBehindError(f"{environment} is at {current and current.number}, and was at {before.number}")
+        newest = state.find_newest(environment)
+        if newest and database.execute(RELEASE_HASH, [environment, newest.number]).fetchone() != (newest.sha256,):
+            raise DatabaseBehindError(f"release {newest.number} of {environment} is another one than was served")
 
 
 def note_use(database: Database, ids: Iterable[int]) -> None:
     """Record when tokens were used, to the minute. A replica can't."""
     with contextlib.suppress(psycopg.errors.ReadOnlySqlTransaction):
-        database.execute(USED, [list(ids)])
+        database.execute(NOTE_USE, [list(ids)])
 
 
-def _release(row: tuple[Any, ...], body: bytes) -> Release:
+def _build_release(row: tuple[Any, ...], body: bytes) -> Release:
     environment, integration, number, epoch, sha256, key_id, signature, parties = row[:8]
     return Release(environment, integration, number, epoch, sha256, body, key_id, signature, frozenset(parties))
 
 
-def _body_of(row: tuple[Any, ...], known: Held) -> bytes | None:
-    held = known.releases.get((row[0], row[1]))
-    return held.body if held and held.sha256 == row[4] else None
+def _find_known_body(row: tuple[Any, ...], state: FeedState) -> bytes | None:
+    release = state.releases.get((row[0], row[1]))
+    return release.body if release and release.sha256 == row[4] else None

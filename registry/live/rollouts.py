@@ -21,17 +21,17 @@ class Calls:
         return 100 * self.errors / self.total if self.total else 0.0
 
 
-def digest(instance: str) -> str:
+def hash_instance_name(instance: str) -> str:
     """Return how a release names an instance. All parties read the release, so it doesn't contain host names."""
     return hashlib.sha256(instance.encode()).hexdigest()[:16]
 
 
-def share(instances: int, percent: int) -> int:
+def compute_share(instances: int, percent: int) -> int:
     """Return how many instances get the new version: rounded up, but never all."""
     return max(0, min(math.ceil(instances * percent / 100), instances - 1))
 
 
-def objection(new: Calls, old: Calls, *, tolerance_percent: int, is_over: bool) -> str:
+def find_objection(new: Calls, old: Calls, *, tolerance_percent: int, is_over: bool) -> str:
     """Return why the new version must be rolled back, or "". When the time is over, doubt counts against it."""
     is_worse = new.error_percent - old.error_percent > tolerance_percent
     if is_worse and (is_over or _is_beyond_chance(new, old)):

@@ -39,7 +39,7 @@ _RELEASE = """
     ) release ON true
     WHERE token.digest = %(digest)s
 """
-_ONE = _HOLDER + _RELEASE.format(which="integration.slug = %(integration)s")
+_SINGLE = _HOLDER + _RELEASE.format(which="integration.slug = %(integration)s")
 # Limits the search to integrations whose record mentioned the system at any time.
 _NAMING = """integration.id IN (
             SELECT revision.integration_id FROM registry_indexedparty named
@@ -50,7 +50,7 @@ _ALL = _HOLDER + _RELEASE.format(which=_NAMING) + " ORDER BY release.integration
 
 
 @dataclass(frozen=True, slots=True)
-class Served:
+class ServedRelease:
     """A release as it is sent."""
 
     integration: str
@@ -76,21 +76,21 @@ class Grant:
     """Whether the last recorded use is more than a minute ago."""
     system: str
     environment: str
-    releases: tuple[Served, ...]
+    releases: tuple[ServedRelease, ...]
     counter: int
     """The last release number of the environment."""
 
 
-def one(digest: str, integration: str) -> Grant | None:
+def load_grant(digest: str, integration: str) -> Grant | None:
     """Return the access of a token, with the release in force of one integration if the token may read it. Return None
     for an unknown token.
     """
-    return _grant(_ONE, digest=digest, integration=integration)
+    return _query_grant(_SINGLE, digest=digest, integration=integration)
 
 
-def every(digest: str) -> Grant | None:
+def load_full_grant(digest: str) -> Grant | None:
     """Return the access of a token, with all releases in force that its system may read, by integration."""
-    return _grant(_ALL, digest=digest)
+    return _query_grant(_ALL, digest=digest)
 
 
 def note_use(grant: Grant) -> None:
@@ -106,15 +106,15 @@ def note_use(grant: Grant) -> None:
         connection.close()
 
 
-def _grant(statement: str, **asked: str) -> Grant | None:
+def _query_grant(statement: str, **params: str) -> Grant | None:
     with connection.cursor() as cursor:
-        cursor.execute(statement, {**asked, "precision": USED_PRECISION_SECONDS})
+        cursor.execute(statement, {**params, "precision": USED_PRECISION_SECONDS})
         rows: list[tuple[Any, ...]] = cursor.fetchall()
     if not rows:
         return None
     token_id, is_service, is_valid, use_is_due, system, environment = rows[0][:6]
     releases = tuple(
-        Served(row[6], row[7], row[8], bytes(row[9]), row[10], row[11]) for row in rows if row[6] is not None
+        ServedRelease(row[6], row[7], row[8], bytes(row[9]), row[10], row[11]) for row in rows if row[6] is not None
     )
     counter = rows[0][12] or 0
     return Grant(token_id, is_service, is_valid, use_is_due, system or "", environment or "", releases, counter)

@@ -8,7 +8,7 @@ from asyncio import WriteTransport
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
 
-from .wire import Prepared, Release, prepared_document
+from .wire import PreparedResponse, Release, prepare_document
 
 STALE_AFTER_S = 3.0
 """If the database didn't respond for this many seconds, responses state their age."""
@@ -39,7 +39,7 @@ class Change:
     """When the database was queried, in seconds since 1970."""
     numbers: Mapping[str, int] = field(default_factory=dict)
     """The last release number of each environment."""
-    put: tuple[tuple[Release, Prepared], ...] = ()
+    put: tuple[tuple[Release, PreparedResponse], ...] = ()
     """New releases, ordered by number within an environment."""
     gone: tuple[Key, ...] = ()
     tokens: tuple[TokenRow, ...] | None = None
@@ -54,33 +54,33 @@ class Scope:
     environment: str
     releases: dict[str, tuple[int, bytes]] = field(default_factory=dict)
     """The number and body of each release, by integration."""
-    answers: dict[bytes, Prepared] = field(default_factory=dict)
+    responses: dict[bytes, PreparedResponse] = field(default_factory=dict)
     """The prepared responses, by request path."""
     grants: list["Grant"] = field(default_factory=list)
     waiting: dict[bytes, set[Callable[[], None]]] = field(default_factory=dict)
     """Callbacks that wait for the next release, by path."""
 
-    def answer(self, path: bytes) -> Prepared | None:
-        found = self.answers.get(path)
-        if found is None and path == b"/api/v1/settings":
-            held = ((name, number, body) for name, (number, body) in self.releases.items())
-            found = self.answers[path] = prepared_document(self.system, self.environment, held)
-        return found
+    def answer(self, path: bytes) -> PreparedResponse | None:
+        response = self.responses.get(path)
+        if response is None and path == b"/api/v1/settings":
+            bodies = ((name, number, body) for name, (number, body) in self.releases.items())
+            response = self.responses[path] = prepare_document(self.system, self.environment, bodies)
+        return response
 
-    def put(self, release: Release, ready: Prepared) -> None:
+    def put(self, release: Release, response: PreparedResponse) -> None:
         self.releases[release.integration] = (release.number, release.body)
-        self.answers[ready.path] = ready
-        self.answers.pop(b"/api/v1/settings", None)
+        self.responses[response.path] = response
+        self.responses.pop(b"/api/v1/settings", None)
 
     def drop(self, integration: str) -> None:
         if self.releases.pop(integration, None):
-            self.answers.pop(f"/api/v1/settings/{integration}".encode(), None)
-            self.answers.pop(b"/api/v1/settings", None)
+            self.responses.pop(f"/api/v1/settings/{integration}".encode(), None)
+            self.responses.pop(b"/api/v1/settings", None)
 
-    def newer_than(self, number: int) -> list[Prepared]:
+    def list_newer_than(self, number: int) -> list[PreparedResponse]:
         """Return the newest release of each integration above this number, in the order of their release."""
-        newer = (each for path, each in self.answers.items() if each.event and each.number > number)
-        return sorted(newer, key=lambda each: each.number)
+        newer = (response for path, response in self.responses.items() if response.event and response.number > number)
+        return sorted(newer, key=lambda response: response.number)
 
 
 @dataclass(slots=True, eq=False)
@@ -118,23 +118,23 @@ class Snapshot:
         age = now - self.verified_at
         return int(age) if age > STALE_AFTER_S else 0
 
-    def apply(self, change: Change) -> list[tuple[Scope, Prepared]]:
+    def apply(self, change: Change) -> list[tuple[Scope, PreparedResponse]]:
         """Apply all changes at once. Return the notifications for each scope, in the order of their release."""
         if change.tokens is not None:
-            self._take_tokens(change.tokens)
+            self._replace_tokens(change.tokens)
         for environment, integration in change.gone:
-            self._put(environment, integration, frozenset())
-        told = []
-        for release, ready in change.put:
-            self._put(release.environment, release.integration, release.parties)
+            self._set_parties(environment, integration, frozenset())
+        notifications = []
+        for release, response in change.put:
+            self._set_parties(release.environment, release.integration, release.parties)
             for system in release.parties:
                 scope = self.scope(system, release.environment)
-                scope.put(release, ready)
-                told.append((scope, ready))
+                scope.put(release, response)
+                notifications.append((scope, response))
         self.numbers = dict(change.numbers)
         self.turn = max(self.turn, change.turn)
         self.verified_at = max(self.verified_at, change.verified_at)
-        return told
+        return notifications
 
     def scope(self, system: str, environment: str) -> Scope:
         key = (system, environment)
@@ -142,21 +142,21 @@ class Snapshot:
             self.scopes[key] = Scope(system, environment)
         return self.scopes[key]
 
-    def ended(self, now: float | None = None) -> list[Grant]:
+    def list_ended_grants(self, now: float | None = None) -> list[Grant]:
         """Return expired or revoked tokens that still have open connections."""
         at = time.time() if now is None else now
-        return [each for each in self.grants.values() if each.followers and each.ends_at <= at]
+        return [grant for grant in self.grants.values() if grant.followers and grant.ends_at <= at]
 
-    def _put(self, environment: str, integration: str, parties: frozenset[str]) -> None:
+    def _set_parties(self, environment: str, integration: str, parties: frozenset[str]) -> None:
         key = (environment, integration)
         for system in self.parties.pop(key, frozenset()) - parties:
             self.scope(system, environment).drop(integration)
         if parties:
             self.parties[key] = parties
 
-    def _take_tokens(self, rows: tuple[TokenRow, ...]) -> None:
+    def _replace_tokens(self, rows: tuple[TokenRow, ...]) -> None:
         before, self.grants = self.grants, {}
-        ended: list[Grant] = []
+        ended_grants: list[Grant] = []
         for scope in self.scopes.values():
             scope.grants = []
         for row in rows:
@@ -164,15 +164,15 @@ class Snapshot:
             scope_of_row = self.scope(row.system, row.environment) if row.system else None
             grant = before.pop(digest, None)
             if grant is not None and grant.scope is not scope_of_row:
-                ended.append(grant)
+                ended_grants.append(grant)
                 grant = None
             grant = grant or Grant(row.id, scope_of_row, row.ends_at)
             grant.ends_at = row.ends_at
             self.grants[digest] = grant
             if scope_of_row:
                 scope_of_row.grants.append(grant)
-        # Open connections refer to their grant. Keep the grants of removed tokens until `ended` has closed these
+        # Open connections refer to their grant. Keep the grants of removed tokens until `list_ended_grants` has closed these
         # connections.
-        for grant in (*ended, *before.values()):
+        for grant in (*ended_grants, *before.values()):
             grant.ends_at = 0.0
         self.grants |= {digest: grant for digest, grant in before.items() if grant.followers}

@@ -8,7 +8,7 @@ from collections.abc import Iterator
 from dataclasses import asdict
 from pathlib import Path
 
-from .reading import Held, Mark, Marks
+from .reading import FeedState, Mark, Marks
 from .snapshot import TokenRow
 from .wire import Release
 
@@ -17,18 +17,18 @@ log = logging.getLogger(__name__)
 FORMAT = "registry settings 1"
 
 
-def save(path: Path, held: Held) -> None:
+def save(path: Path, state: FeedState) -> None:
     """Replace the file. If the process is killed while writing, the previous file remains."""
-    draft = path.with_name(f"{path.name}.{os.getpid()}")
-    found = hashlib.sha256()
-    with os.fdopen(os.open(draft, os.O_WRONLY | os.O_CREAT | os.O_TRUNC, 0o600), "wb") as file:
-        for line in _lines(held):
-            found.update(line)
+    temporary_path = path.with_name(f"{path.name}.{os.getpid()}")
+    checksum = hashlib.sha256()
+    with os.fdopen(os.open(temporary_path, os.O_WRONLY | os.O_CREAT | os.O_TRUNC, 0o600), "wb") as file:
+        for line in _serialize(state):
+            checksum.update(line)
             file.write(line)
-        file.write(found.hexdigest().encode())
+        file.write(checksum.hexdigest().encode())
         file.flush()
         os.fsync(file.fileno())
-    draft.replace(path)
+    temporary_path.replace(path)
     folder = os.open(path.parent, os.O_RDONLY)
     try:
         os.fsync(folder)
@@ -42,55 +42,55 @@ def confirm(path: Path) -> None:
         os.utime(path)
 
 
-def load(path: Path) -> tuple[Held, float] | None:
+def load(path: Path) -> tuple[FeedState, float] | None:
     """Return the content of the file, and when it was last known to be current. None if there is no valid file."""
     try:
         verified_at = path.stat().st_mtime
         content = path.read_bytes()
-        return _read(content), verified_at
+        return _parse(content), verified_at
     except FileNotFoundError:
         return None
-    except (OSError, ValueError, KeyError, TypeError) as problem:
-        log.warning("the snapshot in %s cannot be used: %s", path, problem)
+    except (OSError, ValueError, KeyError, TypeError) as error:
+        log.warning("the snapshot in %s cannot be used: %s", path, error)
         return None
 
 
-def _lines(held: Held) -> Iterator[bytes]:
-    environments = {name: asdict(mark) for name, mark in held.marks.environments.items()}
-    yield _line({"format": FORMAT, "tokens": held.marks.tokens, "environments": environments})
-    for token in held.tokens:
-        yield _line({"token": {**asdict(token), "ends_at": str(token.ends_at)}})
-    for release in held.releases.values():
-        plain = {**asdict(release), "parties": sorted(release.parties), "body": release.body.decode()}
-        yield _line({"release": plain})
+def _serialize(state: FeedState) -> Iterator[bytes]:
+    environments = {name: asdict(mark) for name, mark in state.marks.environments.items()}
+    yield _dump_line({"format": FORMAT, "tokens": state.marks.tokens, "environments": environments})
+    for token in state.tokens:
+        yield _dump_line({"token": {**asdict(token), "ends_at": str(token.ends_at)}})
+    for release in state.releases.values():
+        fields = {**asdict(release), "parties": sorted(release.parties), "body": release.body.decode()}
+        yield _dump_line({"release": fields})
 
 
-def _line(value: object) -> bytes:
+def _dump_line(value: object) -> bytes:
     return json.dumps(value, ensure_ascii=False).encode() + b"\n"
 
 
-def _read(content: bytes) -> Held:
+def _parse(content: bytes) -> FeedState:
     lines, _, checksum = content.rpartition(b"\n")
     if hashlib.sha256(lines + b"\n").hexdigest().encode() != checksum:
         raise ValueError("its checksum is wrong")
-    first, *rest = map(json.loads, lines.split(b"\n"))
-    if first["format"] != FORMAT:
+    header, *entries = map(json.loads, lines.split(b"\n"))
+    if header["format"] != FORMAT:
         raise ValueError("it was written by another version")
-    environments = {name: Mark(**mark) for name, mark in first["environments"].items()}
-    tokens = tuple(_token(each["token"]) for each in rest if "token" in each)
-    releases = [_release(each["release"]) for each in rest if "release" in each]
-    if not all(each.is_whole for each in releases):
+    environments = {name: Mark(**mark) for name, mark in header["environments"].items()}
+    tokens = tuple(_parse_token(entry["token"]) for entry in entries if "token" in entry)
+    releases = [_parse_release(entry["release"]) for entry in entries if "release" in entry]
+    if not all(release.is_whole for release in releases):
         raise ValueError("a release does not match its hash")
-    by_key = {(each.environment, each.integration): each for each in releases}
-    return Held(Marks(first["tokens"], environments), by_key, tokens)
+    by_key = {(release.environment, release.integration): release for release in releases}
+    return FeedState(Marks(header["tokens"], environments), by_key, tokens)
 
 
-def _token(plain: dict[str, str]) -> TokenRow:
-    ends_at = float(plain["ends_at"])
-    return TokenRow(int(plain["id"]), plain["digest"], plain["system"], plain["environment"], ends_at)
+def _parse_token(fields: dict[str, str]) -> TokenRow:
+    ends_at = float(fields["ends_at"])
+    return TokenRow(int(fields["id"]), fields["digest"], fields["system"], fields["environment"], ends_at)
 
 
-def _release(plain: dict[str, object]) -> Release:
-    body, parties = plain["body"], plain["parties"]
+def _parse_release(fields: dict[str, object]) -> Release:
+    body, parties = fields["body"], fields["parties"]
     assert isinstance(body, str) and isinstance(parties, list)
-    return Release(**(plain | {"body": body.encode(), "parties": frozenset(parties)}))  # type: ignore[arg-type]
+    return Release(**(fields | {"body": body.encode(), "parties": frozenset(parties)}))  # type: ignore[arg-type]

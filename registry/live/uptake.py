@@ -7,12 +7,12 @@ from typing import Literal
 State = Literal["on", "behind", "refused", "differs", "silent", "unknown"]
 ORDER: tuple[State, ...] = ("refused", "differs", "behind", "silent", "unknown", "on")
 """The states, those that need attention first."""
-SETTLING = timedelta(minutes=2)
+GRACE_PERIOD = timedelta(minutes=2)
 """How long after a release an instance may still use the previous one."""
 
 
 @dataclass(frozen=True, slots=True)
-class Served:
+class ServedRelease:
     """The release in force, and its hashes."""
 
     number: int
@@ -20,7 +20,7 @@ class Served:
 
 
 @dataclass(frozen=True, slots=True)
-class Said:
+class LastReport:
     """The last report of an instance about one integration."""
 
     number: int | None
@@ -29,25 +29,25 @@ class Said:
     is_silent: bool = False
 
 
-def state(served: Served | None, said: Said) -> State:
+def classify(served: ServedRelease | None, report: LastReport) -> State:
     """Return the state of an instance. It is never "on" if the instance doesn't report, or if its report can't be
     verified.
     """
-    if said.is_silent:
+    if report.is_silent:
         return "silent"
-    if served is None or (said.number is None and said.refused is None):
+    if served is None or (report.number is None and report.refused is None):
         return "unknown"
-    if said.refused is not None and said.refused >= served.number and said.number != served.number:
+    if report.refused is not None and report.refused >= served.number and report.number != served.number:
         return "refused"
-    if said.number is None or said.number > served.number:
+    if report.number is None or report.number > served.number:
         return "unknown"
-    if said.number < served.number:
+    if report.number < served.number:
         return "behind"
-    if said.content_hash and said.content_hash not in served.hashes:
+    if report.content_hash and report.content_hash not in served.hashes:
         return "differs"
     return "on"
 
 
 def is_late(since: datetime, now: datetime) -> bool:
     """Whether an instance that is behind since this time should have updated by now."""
-    return now - since > SETTLING
+    return now - since > GRACE_PERIOD

@@ -40,7 +40,7 @@ class Release:
 
 
 @dataclass(frozen=True, slots=True)
-class Prepared:
+class PreparedResponse:
     """A complete response, except for the status line and headers that change every second."""
 
     path: bytes
@@ -53,56 +53,58 @@ class Prepared:
     """The event for clients that follow changes, as one HTTP chunk."""
 
 
-def prepared(release: Release) -> Prepared:
+def prepare_release(release: Release) -> PreparedResponse:
     """Return the response for one release."""
     path = f"/api/v1/settings/{release.integration}"
-    headers = sent_with(release.etag, key_id=release.key_id, signature=release.signature)
+    headers = build_headers(release.etag, key_id=release.key_id, signature=release.signature)
     hint = {"integration": release.integration, "release": release.number, "etag": release.etag}
     event = f"event: release\nid: {release.number}\ndata: {json.dumps(hint, separators=(',', ':'))}\n\n"
-    return _prepared(path, release.number, release.etag, headers, release.body, chunk(event.encode()))
+    return _prepare(path, release.number, release.etag, headers, release.body, encode_chunk(event.encode()))
 
 
-def prepared_document(system: str, environment: str, releases: Iterable[tuple[str, int, bytes]]) -> Prepared:
+def prepare_document(system: str, environment: str, releases: Iterable[tuple[str, int, bytes]]) -> PreparedResponse:
     """Return the response with all releases of a system, given as (integration, number, body)."""
-    in_order = sorted(releases)
-    body = document(system, environment, [(integration, body) for integration, _, body in in_order])
-    newest = max((number for _, number, _ in in_order), default=0)
-    etag = etag_of_document(newest, body)
-    return _prepared("/api/v1/settings", newest, etag, sent_with(etag), body, b"")
+    sorted_releases = sorted(releases)
+    body = build_document(system, environment, [(integration, body) for integration, _, body in sorted_releases])
+    newest = max((number for _, number, _ in sorted_releases), default=0)
+    etag = compute_document_etag(newest, body)
+    return _prepare("/api/v1/settings", newest, etag, build_headers(etag), body, b"")
 
 
-def document(system: str, environment: str, bodies: Iterable[tuple[str, bytes]]) -> bytes:
+def build_document(system: str, environment: str, bodies: Iterable[tuple[str, bytes]]) -> bytes:
     """Join the releases without changing their bytes, so that their signatures remain valid."""
     parts = b",".join(b'"%b":%b' % (integration.encode(), body) for integration, body in bodies)
     return b'{"environment":"%b","integrations":{%b},"system":"%b"}' % (environment.encode(), parts, system.encode())
 
 
-def etag_of_document(newest: int, body: bytes) -> str:
+def compute_document_etag(newest: int, body: bytes) -> str:
     return f'"{newest}-{hashlib.sha256(body).hexdigest()}"'
 
 
-def sent_with(etag: str, *, key_id: str = "", signature: str = "") -> dict[str, str]:
+def build_headers(etag: str, *, key_id: str = "", signature: str = "") -> dict[str, str]:
     """Return the headers of a full response. The signature covers the body's bytes, if they were signed as a whole."""
-    signed = {"X-Settings-Key-Id": key_id, "X-Settings-Signature": signature} if signature else {}
-    return {"ETag": etag, **CACHING, **signed}
+    signature_headers = {"X-Settings-Key-Id": key_id, "X-Settings-Signature": signature} if signature else {}
+    return {"ETag": etag, **CACHING, **signature_headers}
 
 
-def unchanged_with(etag: str) -> dict[str, str]:
+def build_not_modified_headers(etag: str) -> dict[str, str]:
     """Return the headers of a "304 Not Modified" response."""
     return {"ETag": etag, **CACHING}
 
 
-def _prepared(path: str, number: int, etag: str, headers: Mapping[str, str], body: bytes, event: bytes) -> Prepared:
-    head = fields({"Content-Type": "application/json", "Content-Length": str(len(body)), **headers}) + b"\r\n"
-    unchanged = fields(unchanged_with(etag)) + b"\r\n"
-    return Prepared(path.encode(), number, etag.encode(), head + body, head, unchanged, event)
+def _prepare(
+    path: str, number: int, etag: str, headers: Mapping[str, str], body: bytes, event: bytes
+) -> PreparedResponse:
+    head = encode_headers({"Content-Type": "application/json", "Content-Length": str(len(body)), **headers}) + b"\r\n"
+    unchanged = encode_headers(build_not_modified_headers(etag)) + b"\r\n"
+    return PreparedResponse(path.encode(), number, etag.encode(), head + body, head, unchanged, event)
 
 
-def fields(headers: Mapping[str, str]) -> bytes:
+def encode_headers(headers: Mapping[str, str]) -> bytes:
     """Return the header lines, each with its line ending."""
     return "".join(f"{name}: {value}\r\n" for name, value in headers.items()).encode("latin-1")
 
 
-def chunk(data: bytes) -> bytes:
+def encode_chunk(data: bytes) -> bytes:
     """Return a chunk of a response with chunked encoding."""
     return b"%x\r\n%b\r\n" % (len(data), data)

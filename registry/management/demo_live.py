@@ -13,78 +13,87 @@ from registry.services.live import instances, overrides, releases, schedules
 from registry.services.live.instances import Breaker, Counters, IntegrationReport, Refusal
 
 
-def go_live(people: dict[str, Person]) -> None:
+def load_live_state(people: dict[str, Person]) -> None:
     """Create everything that follows the approvals."""
-    told, approver, on_call = files.live(), people["zoe"], people["ops"]
-    for each in told["published"]:
-        integration, place = _find(each)
+    config, approver, on_call = files.load_live_config(), people["zoe"], people["ops"]
+    for entry in config["published"]:
+        integration, environment = _find(entry)
         revision = integration.in_force
-        if "version" in each:
-            major, minor = each["version"].split(".")
+        if "version" in entry:
+            major, minor = entry["version"].split(".")
             revision = integration.revisions.get(major=major, minor=minor)
         assert revision is not None
-        releases.publish(revision, place, by=approver, reason=each["reason"])
-    for each in told["scheduled"]:
-        integration, place = _find(each)
+        releases.publish(revision, environment, by=approver, reason=entry["reason"])
+    for entry in config["scheduled"]:
+        integration, environment = _find(entry)
         assert integration.in_force is not None
-        due_at = timezone.now().replace(minute=0, second=0, microsecond=0) + timedelta(hours=each["in_hours"])
-        schedules.schedule(integration.in_force, place, due_at=due_at, by=approver, reason=each["reason"])
-    for each in told["overrides"]:
-        integration, place = _find(each)
-        asked = {name: each[name] for name in ("patch", "reason", "minutes")}
-        override = overrides.begin(integration, place, **asked, by=on_call)
-        if "ended" in each:
-            overrides.end(override, by=on_call, note=each["ended"])
-    report(told)
+        due_at = timezone.now().replace(minute=0, second=0, microsecond=0) + timedelta(hours=entry["in_hours"])
+        schedules.schedule(integration.in_force, environment, due_at=due_at, by=approver, reason=entry["reason"])
+    for entry in config["overrides"]:
+        integration, environment = _find(entry)
+        arguments = {name: entry[name] for name in ("patch", "reason", "minutes")}
+        override = overrides.begin(integration, environment, **arguments, by=on_call)
+        if "ended" in entry:
+            overrides.end(override, by=on_call, note=entry["ended"])
+    report_instances(config)
 
 
-def _find(each: dict[str, Any]) -> tuple[Integration, Environment]:
-    integration = Integration.objects.select_related("in_force").get(slug=each["integration"])
-    return integration, Environment.objects.select_related("promoted_from").get(slug=each["environment"])
+def _find(entry: dict[str, Any]) -> tuple[Integration, Environment]:
+    integration = Integration.objects.select_related("in_force").get(slug=entry["integration"])
+    return integration, Environment.objects.select_related("promoted_from").get(slug=entry["environment"])
 
 
-def report(told: dict[str, Any]) -> None:
+def report_instances(config: dict[str, Any]) -> None:
     now = timezone.now()
-    for each in told["instances"]:
-        asked = {
-            "system": System.objects.get(slug=each["system"]),
-            "environment": Environment.objects.get(slug=each["environment"]),
-            "instance": each["name"],
-            "sdk": each["sdk"],
+    for entry in config["instances"]:
+        arguments = {
+            "system": System.objects.get(slug=entry["system"]),
+            "environment": Environment.objects.get(slug=entry["environment"]),
+            "instance": entry["name"],
+            "sdk": entry["sdk"],
         }
-        at = now - timedelta(minutes=each.get("minutes_ago", 0))
-        said = {slug: _said(slug, each["environment"], about) for slug, about in each["integrations"].items()}
-        traffic = told["traffic"]
-        if each["name"] == traffic["instance"]:
+        at = now - timedelta(minutes=entry.get("minutes_ago", 0))
+        reports = {
+            slug: _build_report(slug, entry["environment"], report_config)
+            for slug, report_config in entry["integrations"].items()
+        }
+        traffic = config["traffic"]
+        if entry["name"] == traffic["instance"]:
             slug, contract = traffic["integration"], traffic["contract"]
             started_at = now - timedelta(minutes=60)
-            for ago, counters in _hour(traffic):
-                counted = IntegrationReport(release=said[slug].release, counters={contract: counters})
-                then = now - timedelta(minutes=ago)
-                instances.report(**asked, started_at=started_at, integrations={slug: counted}, now=then)
+            for ago, counters in _iter_hour_totals(traffic):
+                traffic_report = IntegrationReport(release=reports[slug].release, counters={contract: counters})
+                reported_at = now - timedelta(minutes=ago)
+                instances.report(
+                    **arguments, started_at=started_at, integrations={slug: traffic_report}, now=reported_at
+                )
                 breakers = {contract: Breaker("half_open", now - timedelta(minutes=2))}
-                said[slug] = replace(said[slug], breakers=breakers, counters=counted.counters)
+                reports[slug] = replace(reports[slug], breakers=breakers, counters=traffic_report.counters)
         else:
             started_at = at - timedelta(hours=5)
-        instances.report(**asked, started_at=started_at, integrations=said, now=at)
+        instances.report(**arguments, started_at=started_at, integrations=reports, now=at)
 
 
-def _said(slug: str, environment: str, about: dict[str, Any]) -> IntegrationReport:
+def _build_report(slug: str, environment: str, report_config: dict[str, Any]) -> IntegrationReport:
     """Return the report of an instance: the current release, the one `behind` releases before it, or none."""
-    if about.get("release") == "none":
+    if report_config.get("release") == "none":
         return IntegrationReport()
-    found = Release.objects.filter(integration__slug=slug, environment__slug=environment).order_by("-number")
-    obeyed, newest = found[about.get("behind", 0)], found[0]
-    refused = Refusal(newest.number, about["refused"]) if "refused" in about else None
-    return IntegrationReport(obeyed.number, obeyed.content_hash, obeyed.released_at, refused)
+    release_history = Release.objects.filter(integration__slug=slug, environment__slug=environment).order_by("-number")
+    used_release, newest = release_history[report_config.get("behind", 0)], release_history[0]
+    refusal = Refusal(newest.number, report_config["refused"]) if "refused" in report_config else None
+    return IntegrationReport(used_release.number, used_release.content_hash, used_release.released_at, refusal)
 
 
-def _hour(traffic: dict[str, Any]) -> Iterator[tuple[int, Counters]]:
+def _iter_hour_totals(traffic: dict[str, Any]) -> Iterator[tuple[int, Counters]]:
     """Yield the totals at the end of each minute, with how many minutes ago that was."""
     failing, calls, failures, retries, rejected = traffic["failing"], 0, 0, 0, 0
     for minute in range(60):
-        made = traffic["calls"][minute % len(traffic["calls"])]
-        bad = made * failing["percent"] // 100 if failing["from"] <= minute <= failing["to"] else made // 90
-        calls, failures, retries = calls + made, failures + bad, retries + bad * 2
-        rejected += bad // 2 if bad > made // 2 else 0
-        yield 59 - minute, Counters(calls, failures, retries, rejected, bad // 3 + failures // 4)
+        minute_calls = traffic["calls"][minute % len(traffic["calls"])]
+        minute_failures = (
+            minute_calls * failing["percent"] // 100
+            if failing["from"] <= minute <= failing["to"]
+            else minute_calls // 90
+        )
+        calls, failures, retries = calls + minute_calls, failures + minute_failures, retries + minute_failures * 2
+        rejected += minute_failures // 2 if minute_failures > minute_calls // 2 else 0
+        yield 59 - minute, Counters(calls, failures, retries, rejected, minute_failures // 3 + failures // 4)

@@ -11,12 +11,12 @@ from registry.errors import DomainError
 
 
 @contextmanager
-def explained(without_right: str = "Set DATABASE_URL to connect as the owner of the tables.") -> Iterator[None]:
+def explain_errors(privilege_fix: str = "Set DATABASE_URL to connect as the owner of the tables.") -> Iterator[None]:
     try:
         yield
-    except DomainError as refused:
-        raise CommandError(f"{refused.message} {refused.fix}".strip()) from None
-    except ProgrammingError as problem:
-        if not isinstance(problem.__cause__, InsufficientPrivilege):
+    except DomainError as error:
+        raise CommandError(f"{error.message} {error.fix}".strip()) from None
+    except ProgrammingError as database_error:
+        if not isinstance(database_error.__cause__, InsufficientPrivilege):
             raise
-        raise CommandError(f"{str(problem).splitlines()[0]}. {without_right}") from None
+        raise CommandError(f"{str(database_error).splitlines()[0]}. {privilege_fix}") from None

@@ -27,7 +27,7 @@ def fill(apps: Any, schema_editor: Any) -> None:
             for row, integration in found
         ]
         entry_model.objects.bulk_create(entries, batch_size=BATCH, ignore_conflicts=True)
-        known.update(word for row, _ in found for word in words.known(row.vector))
+        known.update(word for row, _ in found for word in words.extract_dictionary_words(row.vector))
 
     keep([(row, None) for row in catalog(apps)])
     last = 0
@@ -41,7 +41,7 @@ def fill(apps: Any, schema_editor: Any) -> None:
 def rows(integration: Any) -> list[pieces.Row]:
     newest = integration.current
     record = documents.parse(upgrade(newest.document, stored_format=newest.format))
-    return pieces.rows(integration.name, integration.slug, record)
+    return pieces.build_rows(integration.name, integration.slug, record)
 
 
 def catalog(apps: Any) -> list[pieces.Row]:
@@ -53,7 +53,7 @@ def catalog(apps: Any) -> list[pieces.Row]:
     found += [("team", each, {"Contact": each.contact}, each.slug) for each in teams.objects.all()]
     found += [("environment", each, {"Purpose": each.purpose}, "") for each in environments.objects.all()]
     return [
-        pieces.catalog_row(noun, slug=each.slug, name=each.name, said=said, team=team)
+        pieces.build_catalog_row(noun, slug=each.slug, name=each.name, texts=said, team=team)
         for noun, each, said, team in found
     ]
 

@@ -87,7 +87,7 @@ def may_change(person: Person) -> bool:
 
 def select_editable_integrations(person: Person) -> QuerySet[Integration]:
     """Select the integrations that the user may edit. In strict mode, architects edit those of their own teams."""
-    is_own = Q(pk__in=scoping.own_integrations(person))
+    is_own = Q(pk__in=scoping.select_own_integrations(person))
     reach = _is_open_to(person) | person.has_any("write_any_record") | is_own
     return Integration.objects.filter(person.has_any("write_record"), reach)
 

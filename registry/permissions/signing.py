@@ -60,7 +60,7 @@ def select_deputies(holder: Person) -> QuerySet[Person]:
     )
     if has_permission(holder, "approve_revision"):
         condition |= Q(pk__in=Person.objects.filter(filter_by_permission("approve_revision")).values("pk"))
-    return scoping.people().filter(condition, is_active=True).exclude(pk=holder.pk)
+    return scoping.select_people().filter(condition, is_active=True).exclude(pk=holder.pk)
 
 
 def list_role_offers(person: Person, review: Review) -> list[RoleOffer]:

@@ -5,7 +5,7 @@ from dataclasses import dataclass
 from importlib import import_module
 
 from registry.monitoring.synthetic_requests import SyntheticRequest
-from registry.outgoing_http import Failed, Refused
+from registry.outgoing_http import BlockedAddressError, RequestError
 from registry.probes.access import Access
 
 __all__ = ["Access", "Result", "run"]
@@ -26,15 +26,17 @@ def run(request: SyntheticRequest, access: Access) -> Result:
     started, problem = time.monotonic(), ""
     try:
         probe(request, access)
-    except Refused as refused:
-        problem = f"Not connected: {refused}. Operators can allow its network in CHECK_NETWORKS."
-    except Failed as failed:
-        problem = str(failed)
+    except BlockedAddressError as error:
+        problem = f"Not connected: {error}. Operators can allow its network in CHECK_NETWORKS."
+    except RequestError as failure:
+        problem = str(failure)
     except TimeoutError:
         problem = f"No response within {request.limit_ms:,} ms."
-    except Exception as why:  # The libraries' errors have no common class, and one provider must not stop all checks.
-        problem = f"{type(why).__name__}: {why}"
+    except (
+        Exception
+    ) as unexpected_error:  # The libraries' errors have no common class, and one provider must not stop all checks.
+        problem = f"{type(unexpected_error).__name__}: {unexpected_error}"
     spent_ms = round((time.monotonic() - started) * 1_000)
     if not problem and spent_ms > request.limit_ms:
         problem = f"Took {spent_ms:,} ms, expected at most {request.limit_ms:,} ms."
-    return Result(spent_ms, "".join(each if each.isprintable() else " " for each in problem[:500]))
+    return Result(spent_ms, "".join(character if character.isprintable() else " " for character in problem[:500]))

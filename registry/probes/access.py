@@ -6,7 +6,7 @@ from pathlib import Path
 from urllib.parse import urlsplit
 
 from registry.monitoring.synthetic_requests import SyntheticRequest
-from registry.outgoing_http import Failed, Network, checked_address
+from registry.outgoing_http import Network, RequestError, resolve_allowed_address
 
 PORTS = {"http": 80, "https": 443, "amqp": 5672, "amqps": 5671, "sftp": 22, "ftp": 21, "ftps": 21}
 
@@ -41,9 +41,9 @@ class Access:
         """Return the IP address and the port to connect to. Raises Refused or Failed."""
         parts = urlsplit(url)
         port = parts.port or PORTS[parts.scheme]
-        return checked_address(parts.hostname or "", port, self.networks), port
+        return resolve_allowed_address(parts.hostname or "", port, self.networks), port
 
-    def tls(self) -> ssl.SSLContext:
+    def create_tls_context(self) -> ssl.SSLContext:
         context = ssl.create_default_context(cafile=self.authorities)
         if self.certificate:
             context.load_cert_chain(self.certificate, password="")
@@ -55,16 +55,16 @@ class Access:
             return {}
         # Libraries would quote an invalid value in their error.
         if not (self.secret.isascii() and self.secret.isprintable()):
-            raise Failed(f"The secret {self.name} must be one line of ASCII text, or a certificate with its key.")
+            raise RequestError(f"The secret {self.name} must be one line of ASCII text, or a certificate with its key.")
         return {request.header or "Authorization": f"{request.scheme} {self.secret}".strip()}
 
     def login(self) -> tuple[str, str]:
         """Return the user name, and the password or key."""
         user, colon, password = self.secret.partition(":")
         if not colon or not user.isprintable():
-            raise Failed("The check needs a secret with user:password.")
+            raise RequestError("The check needs a secret with user:password.")
         return user, password.strip("\r\n")
 
 
-def authority(host: str, port: int) -> str:
+def format_authority(host: str, port: int) -> str:
     return f"[{host}]:{port}" if ":" in host else f"{host}:{port}"

@@ -6,15 +6,15 @@ from urllib.parse import unquote, urlsplit
 import amqp
 
 from registry.monitoring.synthetic_requests import SyntheticRequest
-from registry.outgoing_http import Failed
-from registry.probes.access import Access, authority
+from registry.outgoing_http import RequestError
+from registry.probes.access import Access, format_authority
 
 
 def probe(request: SyntheticRequest, access: Access) -> None:
     parts = urlsplit(request.url)
     tls: dict[str, Any] = {"server_hostname": parts.hostname, "ca_certs": access.authorities}
     connection = amqp.Connection(
-        host=authority(*access.address(request.url)),
+        host=format_authority(*access.address(request.url)),
         authentication=amqp.sasl.EXTERNAL() if access.certificate else amqp.sasl.PLAIN(*access.login()),
         virtual_host=unquote(parts.path[1:]) or "/",
         ssl=parts.scheme == "amqps" and tls | {"certfile": access.certificate},
@@ -30,6 +30,6 @@ def probe(request: SyntheticRequest, access: Access) -> None:
             channel.exchange_declare(request.subject, "direct", passive=True)
         connection.close()
     except amqp.NotFound:
-        raise Failed(f"The broker has no exchange {request.subject}.") from None
+        raise RequestError(f"The broker has no exchange {request.subject}.") from None
     finally:
         connection.collect()

@@ -6,24 +6,24 @@ from fnmatch import fnmatchcase
 
 from registry.definitions import files, schedules
 from registry.monitoring.synthetic_requests import SyntheticRequest
-from registry.outgoing_http import Failed
+from registry.outgoing_http import RequestError
 
 MAX_FILES = 10_000
 """Larger folders are only listed in part, so their newest file is unknown."""
 
 
-def require_recent(request: SyntheticRequest, listed: Iterable[tuple[str, datetime]]) -> None:
+def require_recent(request: SyntheticRequest, listing: Iterable[tuple[str, datetime]]) -> None:
     """Fail if two scheduled times have passed since the newest file. One may have passed, because a file can be written
     shortly before its time. A folder without such files passes: consumers may remove what they have read.
     """
     parts = files.read(request.subject or "*").parts
     pattern = "".join("*" if kind in ("place", "date") else text for kind, text in parts)
     times = []
-    for count, (name, changed_at) in enumerate(listed, 1):
+    for count, (name, changed_at) in enumerate(listing, 1):
         if count >= MAX_FILES:
             return
         if fnmatchcase(name, pattern):
             times.append(changed_at)
     due = schedules.read(request.schedule).after(max(times), 2) if times else []
     if len(due) == 2 and due[1] < datetime.now(UTC):
-        raise Failed(f"The newest file is from {max(times):%Y-%m-%d %H:%M} UTC. Expected: {request.schedule}.")
+        raise RequestError(f"The newest file is from {max(times):%Y-%m-%d %H:%M} UTC. Expected: {request.schedule}.")

@@ -18,7 +18,7 @@ UNKNOWN_COMMAND = ("500", "502")
 def probe(request: SyntheticRequest, access: Access) -> None:
     parts, deadline = urlsplit(request.url), time.monotonic() + request.limit_s
     is_secure = parts.scheme == "ftps"
-    with closing(ftplib.FTP_TLS(context=access.tls(), timeout=request.limit_s)) as client:  # noqa: S321
+    with closing(ftplib.FTP_TLS(context=access.create_tls_context(), timeout=request.limit_s)) as client:  # noqa: S321
         # Data connections go to this address too, whichever one the server names.
         client.connect(*access.address(request.url))
         client.host = parts.hostname or ""
@@ -28,23 +28,23 @@ def probe(request: SyntheticRequest, access: Access) -> None:
             client.prot_p()
         client.cwd(unquote(parts.path) or ".")
         try:
-            folders.require_recent(request, _files(client, deadline))
-        except ftplib.error_perm as refusal:
+            folders.require_recent(request, _list_files(client, deadline))
+        except ftplib.error_perm as error:
             # Older servers can't list times. The folder exists, and nothing more is known.
-            if not str(refusal).startswith(UNKNOWN_COMMAND):
+            if not str(error).startswith(UNKNOWN_COMMAND):
                 raise
 
 
-def _files(client: ftplib.FTP_TLS, deadline: float) -> Iterator[tuple[str, datetime]]:
+def _list_files(client: ftplib.FTP_TLS, deadline: float) -> Iterator[tuple[str, datetime]]:
     """Read the listing line by line. `FTP.mlsd` has no limit, and doesn't resume the TLS session as servers require."""
-    line, _ = ftplib.FTP.ntransfercmd(client, "MLSD")  # noqa: S321
+    data_socket, _ = ftplib.FTP.ntransfercmd(client, "MLSD")  # noqa: S321
     if isinstance(client.sock, ssl.SSLSocket):
-        line = client.context.wrap_socket(line, server_hostname=client.host, session=client.sock.session)
-    with line, line.makefile(encoding="utf-8", errors="replace") as listing:
+        data_socket = client.context.wrap_socket(data_socket, server_hostname=client.host, session=client.sock.session)
+    with data_socket, data_socket.makefile(encoding="utf-8", errors="replace") as listing:
         while entry := listing.readline(client.maxline).rstrip("\r\n"):
             if time.monotonic() > deadline:
                 raise TimeoutError
-            described, _, name = entry.partition(" ")
-            facts = dict(each.partition("=")[::2] for each in described.lower().split(";"))
+            raw_facts, _, name = entry.partition(" ")
+            facts = dict(fact.partition("=")[::2] for fact in raw_facts.lower().split(";"))
             if facts.get("type") == "file" and "modify" in facts:
                 yield name, datetime.strptime(facts["modify"][:14], "%Y%m%d%H%M%S").replace(tzinfo=UTC)

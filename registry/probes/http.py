@@ -5,7 +5,7 @@ import json
 from registry import outgoing_http
 from registry.definitions import schemas
 from registry.monitoring.synthetic_requests import SyntheticRequest
-from registry.outgoing_http import Failed
+from registry.outgoing_http import RequestError
 from registry.probes.access import Access
 
 
@@ -13,25 +13,25 @@ def probe(request: SyntheticRequest, access: Access) -> None:
     headers = {"Accept": "application/json", "User-Agent": "integration-registry", **access.headers(request)}
     if request.body:
         headers["Content-Type"] = "application/json"
-    tls = access.tls() if access.certificate or access.authorities else None
-    answer = outgoing_http.send(
+    tls = access.create_tls_context() if access.certificate or access.authorities else None
+    response = outgoing_http.send(
         request.method, request.url, request.body, headers, allowed=access.networks, timeout_s=request.limit_s, tls=tls
     )
-    if not (answer.status in request.statuses if request.statuses else 200 <= answer.status < 300):
+    if not (response.status in request.statuses if request.statuses else 200 <= response.status < 300):
         expected = " or ".join(map(str, request.statuses)) or "200 to 299"
-        raise Failed(f"Responded {answer.status}, expected {expected}.")
-    if request.body_schema and request.method != "HEAD" and len(answer.body) < outgoing_http.MAX_ANSWER_SIZE:
-        if problem := difference(request.body_schema, answer.body):
-            raise Failed(problem)
+        raise RequestError(f"Responded {response.status}, expected {expected}.")
+    if request.body_schema and request.method != "HEAD" and len(response.body) < outgoing_http.MAX_RESPONSE_SIZE:
+        if problem := find_difference(request.body_schema, response.body):
+            raise RequestError(problem)
 
 
-def difference(schema: str, body: bytes | str) -> str:
+def find_difference(schema: str, body: bytes | str) -> str:
     """Return how a body differs from its schema, without its values, or ""."""
     try:
         value = json.loads(body)
     except (ValueError, RecursionError):
         return "The response is not JSON."
-    found, _ = schemas.validate_value(
+    comparison, _ = schemas.validate_value(
         schema, value, format_error=lambda error: schemas.describe_without_value(error, hides=bool)
     )
-    return f"The response differs from its schema: {found}." if found.wrong else ""
+    return f"The response differs from its schema: {comparison}." if comparison.wrong else ""

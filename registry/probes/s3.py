@@ -7,7 +7,7 @@ import boto3
 from botocore.config import Config
 
 from registry.monitoring.synthetic_requests import SyntheticRequest
-from registry.outgoing_http import Failed
+from registry.outgoing_http import RequestError
 from registry.probes import folders
 from registry.probes.access import Access
 
@@ -16,11 +16,13 @@ def probe(request: SyntheticRequest, access: Access) -> None:
     parts = urlsplit(request.url)
     key, secret = access.login()
     if not (key and secret):  # Otherwise the library would use the worker's own credentials.
-        raise Failed("The check needs a secret with key:secret.")
+        raise RequestError("The check needs a secret with key:secret.")
     config = Config(connect_timeout=request.limit_s, read_timeout=request.limit_s, retries={"total_max_attempts": 1})
     prefix = f"{unquote(parts.path).strip('/')}/".lstrip("/")
     with closing(boto3.Session(key, secret).client("s3", config=config)) as client:
         access.address(client.meta.endpoint_url)
         pages = client.get_paginator("list_objects_v2").paginate(Bucket=parts.hostname, Prefix=prefix, Delimiter="/")
-        found = (each for page in pages for each in page.get("Contents", ()))
-        folders.require_recent(request, ((each["Key"].removeprefix(prefix), each["LastModified"]) for each in found))
+        objects = (entry for page in pages for entry in page.get("Contents", ()))
+        folders.require_recent(
+            request, ((entry["Key"].removeprefix(prefix), entry["LastModified"]) for entry in objects)
+        )

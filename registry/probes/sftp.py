@@ -8,7 +8,7 @@ from urllib.parse import unquote, urlsplit
 import asyncssh
 
 from registry.monitoring.synthetic_requests import SyntheticRequest
-from registry.outgoing_http import Failed
+from registry.outgoing_http import RequestError
 from registry.probes import folders
 from registry.probes.access import Access
 
@@ -17,20 +17,22 @@ asyncssh.set_log_level(logging.WARNING)
 
 def probe(request: SyntheticRequest, access: Access) -> None:
     try:
-        listed = asyncio.run(asyncio.wait_for(_list(request.url, access), request.limit_s))
+        listing = asyncio.run(asyncio.wait_for(_list_files(request.url, access), request.limit_s))
     except asyncssh.HostKeyNotVerifiable:
-        raise Failed(f"The server's host key is not in {access.folder.name}/known_hosts in CHECK_SECRETS.") from None
-    folders.require_recent(request, listed)
+        raise RequestError(
+            f"The server's host key is not in {access.folder.name}/known_hosts in CHECK_SECRETS."
+        ) from None
+    folders.require_recent(request, listing)
 
 
-async def _list(url: str, access: Access) -> list[tuple[str, datetime]]:
-    parts, known = urlsplit(url), access.folder / "known_hosts"
+async def _list_files(url: str, access: Access) -> list[tuple[str, datetime]]:
+    parts, known_hosts = urlsplit(url), access.folder / "known_hosts"
     user, secret = access.login()
     is_key = secret.startswith("-----BEGIN")
     connecting = asyncssh.connect(
         *access.address(url),
         host_key_alias=parts.hostname,
-        known_hosts=asyncssh.import_known_hosts(known.read_text("utf-8") if known.exists() else ""),
+        known_hosts=asyncssh.import_known_hosts(known_hosts.read_text("utf-8") if known_hosts.exists() else ""),
         username=user,
         password=None if is_key else secret,
         client_keys=[asyncssh.import_private_key(secret)] if is_key else None,
@@ -40,11 +42,11 @@ async def _list(url: str, access: Access) -> list[tuple[str, datetime]]:
         gss_host=None,
         x509_trusted_certs=None,
     )
-    listed = []
+    listing = []
     async with connecting as connection, connection.start_sftp_client(path_errors="replace") as client:
-        async for each in client.scandir(unquote(parts.path) or "."):
-            if each.attrs.mtime is not None and each.attrs.type != asyncssh.FILEXFER_TYPE_DIRECTORY:
-                listed.append((str(each.filename), datetime.fromtimestamp(each.attrs.mtime, UTC)))
-            if len(listed) >= folders.MAX_FILES:
+        async for entry in client.scandir(unquote(parts.path) or "."):
+            if entry.attrs.mtime is not None and entry.attrs.type != asyncssh.FILEXFER_TYPE_DIRECTORY:
+                listing.append((str(entry.filename), datetime.fromtimestamp(entry.attrs.mtime, UTC)))
+            if len(listing) >= folders.MAX_FILES:
                 break
-    return listed
+    return listing

@@ -11,9 +11,9 @@ from websockets.asyncio.client import ClientConnection, connect
 from websockets.exceptions import InvalidStatus
 
 from registry.monitoring.synthetic_requests import SyntheticRequest
-from registry.outgoing_http import Failed
+from registry.outgoing_http import RequestError
 from registry.probes.access import Access
-from registry.probes.http import difference
+from registry.probes.http import find_difference
 
 
 class WithoutRedirects(connect):
@@ -22,38 +22,38 @@ class WithoutRedirects(connect):
 
 
 def probe(request: SyntheticRequest, access: Access) -> None:
-    with socket.create_connection(access.address(request.url), request.limit_s) as line:
+    with socket.create_connection(access.address(request.url), request.limit_s) as sock:
         try:
-            frame = asyncio.run(_received(line, request, access))
-        except InvalidStatus as refusal:
-            raise Failed(f"Responded {refusal.response.status_code}, expected 101.") from None
-    problems = [difference(schema, frame) for schema in request.frame_schemas] if frame is not None else []
+            frame = asyncio.run(_receive_frame(sock, request, access))
+        except InvalidStatus as error:
+            raise RequestError(f"Responded {error.response.status_code}, expected 101.") from None
+    problems = [find_difference(schema, frame) for schema in request.frame_schemas] if frame is not None else []
     if problems and all(problems):
-        raise Failed(problems[0])
+        raise RequestError(problems[0])
 
 
-async def _received(line: socket.socket, request: SyntheticRequest, access: Access) -> str | bytes | None:
+async def _receive_frame(sock: socket.socket, request: SyntheticRequest, access: Access) -> str | bytes | None:
     async with WithoutRedirects(
         f"ws{request.url.removeprefix('http')}",
-        sock=line,
-        ssl=access.tls() if request.url.startswith("https") else None,
+        sock=sock,
+        ssl=access.create_tls_context() if request.url.startswith("https") else None,
         additional_headers=access.headers(request),
         user_agent_header="integration-registry",
         open_timeout=request.limit_s,
         close_timeout=request.limit_s / 10,
     ) as connection:
-        return await asyncio.wait_for(_first_frame(connection), request.limit_s)
+        return await asyncio.wait_for(_wait_for_frame(connection), request.limit_s)
 
 
-async def _first_frame(connection: ClientConnection) -> str | bytes | None:
+async def _wait_for_frame(connection: ClientConnection) -> str | bytes | None:
     """Wait for a frame or the pong. A busy provider's pong may be behind more frames than the library buffers."""
     pong = asyncio.ensure_future(await connection.ping())
     frame = asyncio.create_task(connection.recv())
     try:
-        done, _ = await asyncio.wait((frame, pong), return_when=asyncio.FIRST_COMPLETED)
+        finished, _ = await asyncio.wait((frame, pong), return_when=asyncio.FIRST_COMPLETED)
     finally:
         frame.cancel()
-    if frame not in done:
+    if frame not in finished:
         await pong
         return None
     # A provider that closes after its pong has passed.

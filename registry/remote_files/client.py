@@ -15,7 +15,7 @@ MAX_SECONDS = 90
 _WEB_PAGE = re.compile(
     rb"(?:\xef\xbb\xbf)?\s*(?:<\?xml[^>]*>\s*)?<(?:!doctype html|!--|html|head|body|script|meta|form)", re.I
 )
-TOO_MUCH = "Follow a zip archive or a bundled file instead, or send the files from CI."
+TOO_LARGE_FIX = "Follow a zip archive or a bundled file instead, or send the files from CI."
 
 
 class Client:
@@ -33,20 +33,20 @@ class Client:
 
     def find(self, url: str, name: str, accept: str = "*/*") -> bytes | None:
         """Return a file, or None if it doesn't exist. Raises InvalidRecord, which calls it `name`."""
-        answer = self._send(url, name, accept)
-        status = answer.status
+        response = self._send(url, name, accept)
+        status = response.status
         if status == 404:
             return None
         if status in (401, 403):
             refuse(f"access was refused ({status})", "Enter a token that can read it.", name)
         if 300 <= status < 400:
             refuse(f"redirects ({status}), perhaps to a sign-in page", "Enter a token, or the final address.", name)
-        if _WEB_PAGE.match(answer.body[:1_000]) and status < 300:
+        if _WEB_PAGE.match(response.body[:1_000]) and status < 300:
             fix = "Enter a token, or the address of the raw file."
             refuse("line 1: is a web page, such as a sign-in page, and not the file", fix, name)
         if status != 200:
             refuse(f"the server answered {status}", "Try again later.", name)
-        return answer.body
+        return response.body
 
     def get(self, url: str, name: str, accept: str = "*/*") -> bytes:
         content = self.find(url, name, accept)
@@ -58,20 +58,20 @@ class Client:
         with in_file(name):
             return parse_untrusted(self.get(url, name, "application/json"))
 
-    def _send(self, url: str, name: str, accept: str) -> outgoing_http.Answer:
+    def _send(self, url: str, name: str, accept: str) -> outgoing_http.Response:
         self._requests_left -= 1
         if self._requests_left < 0 or time.monotonic() > self._ends_at:
-            refuse(f"reading takes more than {MAX_REQUESTS} requests or {MAX_SECONDS} seconds", TOO_MUCH, name)
+            refuse(f"reading takes more than {MAX_REQUESTS} requests or {MAX_SECONDS} seconds", TOO_LARGE_FIX, name)
         headers = self._headers | {"Accept": accept}
         try:
-            answer = outgoing_http.send(
+            response = outgoing_http.send(
                 "GET", url, b"", headers, allowed=self._allowed, max_size=self._bytes_left + 1, ends_at=self._ends_at
             )
-        except outgoing_http.Refused as refused:
-            refuse(str(refused), "Ask the operator to add its network to SOURCE_NETWORKS.", name)
-        except outgoing_http.Failed as failed:
-            refuse(f"could not be fetched ({failed})", "Check the address, or try again later.", name)
-        self._bytes_left -= len(answer.body)
+        except outgoing_http.BlockedAddressError as error:
+            refuse(str(error), "Ask the operator to add its network to SOURCE_NETWORKS.", name)
+        except outgoing_http.RequestError as failure:
+            refuse(f"could not be fetched ({failure})", "Check the address, or try again later.", name)
+        self._bytes_left -= len(response.body)
         if self._bytes_left < 0:
             refuse(f"the files are larger than {MAX_FILE_SIZE:,} bytes", "Leave out what is not needed.", name)
-        return answer
+        return response

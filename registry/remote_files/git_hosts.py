@@ -25,34 +25,34 @@ class Location:
     unescaped: str = "/"
     accept: str = "*/*"
 
-    def url_of(self, path: str) -> str:
-        written = self.path if path == unquote(self.path) and self.unescaped else quote(path, safe=self.unescaped)
-        return f"{self.before}{written}{self.after}"
+    def build_url(self, path: str) -> str:
+        url_path = self.path if path == unquote(self.path) and self.unescaped else quote(path, safe=self.unescaped)
+        return f"{self.before}{url_path}{self.after}"
 
 
 def locate(url: str) -> Location:
     parts = urlsplit(url)
     origin = f"{parts.scheme}://{parts.netloc}"
-    if parts.hostname == "raw.githubusercontent.com" and (found := _RAW_GITHUB.fullmatch(parts.path)):
-        return Location(found[2], f"{origin}/{found[1]}/")
-    if found := _GITLAB.fullmatch(parts.path):
-        files = f"{origin}/api/v4/projects/{quote(unquote(found[1]), safe='')}/repository/files/"
-        return Location(found[3], files, f"/raw?ref={found[2]}", unescaped="")
-    if found := _GITHUB.fullmatch(parts.path):
+    if parts.hostname == "raw.githubusercontent.com" and (match := _RAW_GITHUB.fullmatch(parts.path)):
+        return Location(match[2], f"{origin}/{match[1]}/")
+    if match := _GITLAB.fullmatch(parts.path):
+        files = f"{origin}/api/v4/projects/{quote(unquote(match[1]), safe='')}/repository/files/"
+        return Location(match[3], files, f"/raw?ref={match[2]}", unescaped="")
+    if match := _GITHUB.fullmatch(parts.path):
         if parts.hostname in ("github.com", "www.github.com"):
-            return Location(found[3], f"https://raw.githubusercontent.com/{found[1]}/{found[2]}/")
-        return Location(found[3], f"{origin}/api/v3/repos/{found[1]}/contents/", f"?ref={found[2]}", accept=GITHUB_RAW)
-    if parts.hostname == "bitbucket.org" and (found := _BITBUCKET.fullmatch(parts.path)):
-        return Location(found[3], f"https://api.bitbucket.org/2.0/repositories/{found[1]}/src/{found[2]}/")
-    if found := _GITEA.fullmatch(parts.path):
-        return Location(found[3], f"{origin}/api/v1/repos/{found[1]}/raw/", f"?ref={found[2]}")
+            return Location(match[3], f"https://raw.githubusercontent.com/{match[1]}/{match[2]}/")
+        return Location(match[3], f"{origin}/api/v3/repos/{match[1]}/contents/", f"?ref={match[2]}", accept=GITHUB_RAW)
+    if parts.hostname == "bitbucket.org" and (match := _BITBUCKET.fullmatch(parts.path)):
+        return Location(match[3], f"https://api.bitbucket.org/2.0/repositories/{match[1]}/src/{match[2]}/")
+    if match := _GITEA.fullmatch(parts.path):
+        return Location(match[3], f"{origin}/api/v1/repos/{match[1]}/raw/", f"?ref={match[2]}")
     return Location(parts.path.lstrip("/"), f"{origin}/", parts.query and f"?{parts.query}")
 
 
 def open_folder(url: str, client: Client) -> Folder:
     location = locate(url)
     name = archives.clean_path(unquote(location.path)) or "file"
-    content = client.get(location.url_of(unquote(location.path)), name, location.accept)
+    content = client.get(location.build_url(unquote(location.path)), name, location.accept)
     if archives.is_zip(content):
         return Folder.from_upload(content, name)
-    return Folder({name: content}, lambda path: client.find(location.url_of(path), path, location.accept))
+    return Folder({name: content}, lambda path: client.find(location.build_url(path), path, location.accept))

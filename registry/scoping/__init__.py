@@ -3,9 +3,18 @@
 `tables` says which rows an external user sees, and `statements` applies that to every SQL statement of the request.
 """
 
-from .findings import redacted, redacted_stored
-from .people import people
-from .statements import Scope, admit, cache_key, lifted
-from .tables import own_integrations
+from .findings import redact, redact_stored
+from .people import select_people
+from .statements import Scope, admit, build_cache_key, lift_limits
+from .tables import select_own_integrations
 
-__all__ = ["Scope", "admit", "cache_key", "lifted", "own_integrations", "people", "redacted", "redacted_stored"]
+__all__ = [
+    "Scope",
+    "admit",
+    "build_cache_key",
+    "lift_limits",
+    "redact",
+    "redact_stored",
+    "select_own_integrations",
+    "select_people",
+]

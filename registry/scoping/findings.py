@@ -8,44 +8,44 @@ from registry.models import Integration
 from registry.record.findings import Finding
 from registry.rules.across import MAX_OTHERS
 
-from .statements import restricted_user
-from .tables import own_integrations
+from .statements import get_restricted_user
+from .tables import select_own_integrations
 
 MESSAGE = "This conflicts with an integration that you don't have access to."
 FIX = "Ask an architect for the details."
 
 
-def redacted(found: list[Finding]) -> list[Finding]:
+def redact(findings: list[Finding]) -> list[Finding]:
     """Return the findings as the user of this request may read them."""
-    hidden = _hidden(other.integration for each in found for other in each.others)
+    hidden = _find_hidden_slugs(other.integration for finding in findings for other in finding.others)
     return [
-        replace(each, message=MESSAGE, fix=FIX, others=())
-        if _is_hidden([other.integration for other in each.others], hidden)
-        else each
-        for each in found
+        replace(finding, message=MESSAGE, fix=FIX, others=())
+        if _is_hidden([other.integration for other in finding.others], hidden)
+        else finding
+        for finding in findings
     ]
 
 
-def redacted_stored(found: list[dict[str, Any]]) -> list[dict[str, Any]]:
+def redact_stored(findings: list[dict[str, Any]]) -> list[dict[str, Any]]:
     """Return the same for the findings that are stored with a review."""
-    hidden = _hidden(other["integration"] for each in found for other in each.get("others", ()))
+    hidden = _find_hidden_slugs(other["integration"] for finding in findings for other in finding.get("others", ()))
     return [
-        each | {"message": MESSAGE, "mend": FIX, "others": []}
-        if _is_hidden([other["integration"] for other in each.get("others", ())], hidden)
-        else each
-        for each in found
+        finding | {"message": MESSAGE, "mend": FIX, "others": []}
+        if _is_hidden([other["integration"] for other in finding.get("others", ())], hidden)
+        else finding
+        for finding in findings
     ]
 
 
 def _is_hidden(others: list[str], hidden: set[str]) -> bool:
     """A list of the maximum length may have been cut, while the message also describes the rest."""
-    return not hidden.isdisjoint(others) or (len(others) >= MAX_OTHERS and restricted_user() is not None)
+    return not hidden.isdisjoint(others) or (len(others) >= MAX_OTHERS and get_restricted_user() is not None)
 
 
-def _hidden(slugs: Iterable[str]) -> set[str]:
-    person = restricted_user()
+def _find_hidden_slugs(slugs: Iterable[str]) -> set[str]:
+    person = get_restricted_user()
     if person is None:
         return set()
-    named = set(slugs)
-    visible = Integration.objects.filter(slug__in=named, pk__in=own_integrations(person))
-    return named - set(visible.values_list("slug", flat=True))
+    all_slugs = set(slugs)
+    visible = Integration.objects.filter(slug__in=all_slugs, pk__in=select_own_integrations(person))
+    return all_slugs - set(visible.values_list("slug", flat=True))

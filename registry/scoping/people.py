@@ -4,11 +4,11 @@ from django.db.models import Q, QuerySet
 
 from registry.models import Membership, Person
 
-from .statements import restricted_user
+from .statements import get_restricted_user
 
 
-def people() -> QuerySet[Person]:
+def select_people() -> QuerySet[Person]:
     """Select all users, or for an external user the members of the teams that they see."""
-    if person := restricted_user():
+    if person := get_restricted_user():
         return Person.objects.filter(Q(pk=person.pk) | Q(pk__in=Membership.objects.values("person")))
     return Person.objects.all()

@@ -36,7 +36,7 @@ class Scope:
         self._writing: object = None
 
     @contextmanager
-    def applied(self) -> Iterator[None]:
+    def activate(self) -> Iterator[None]:
         token = _current.set(self)
         self.limit_to(self.person)
         try:
@@ -53,7 +53,7 @@ class Scope:
 
     def _execute(self, execute: Callable[..., Any], sql: str, params: Any, many: bool, context: Any) -> Any:
         if self.person and not self.is_lifted and not self._is_writing(sql):
-            sql = limited(sql, self.person)
+            sql = restrict_sql(sql, self.person)
         return execute(sql, params, many, context)
 
     def _is_writing(self, sql: str) -> bool:
@@ -63,13 +63,13 @@ class Scope:
         return is_writing
 
 
-def limited(sql: str, person: Person) -> str:
+def restrict_sql(sql: str, person: Person) -> str:
     """Return the query with each table replaced by the rows that this user sees."""
-    rows = tables.visible_rows()
-    named = sorted(rows.keys() & _TABLE.findall(sql))
-    if not named:
+    rows = tables.build_visible_row_queries()
+    used_tables = sorted(rows.keys() & _TABLE.findall(sql))
+    if not used_tables:
         return sql
-    definitions = ", ".join([tables.SETS, *(f"{table} AS NOT MATERIALIZED ({rows[table]})" for table in named)])
+    definitions = ", ".join([tables.SETS, *(f"{table} AS NOT MATERIALIZED ({rows[table]})" for table in used_tables)])
     definitions = definitions.format(person=int(person.pk))
     if start := _WITH.match(sql):
         return f"{start[0]}{definitions}, {sql[start.end() :]}"
@@ -83,24 +83,24 @@ def admit(person: Person) -> None:
     scope.limit_to(person if person.is_restricted else None)
 
 
-def restricted_user() -> Person | None:
+def get_restricted_user() -> Person | None:
     """Return the user of this request if they see only their own teams' integrations."""
     scope = _current.get()
     return scope.person if scope else None
 
 
-def cache_key(name: str) -> str:
+def build_cache_key(name: str) -> str:
     """Return the key for caching the result of a query, so that no user receives what was read for another."""
-    person = restricted_user()
+    person = get_restricted_user()
     return f"{name}:for:{person.pk}" if person else name
 
 
 @contextmanager
-def lifted() -> Iterator[None]:
+def lift_limits() -> Iterator[None]:
     """Read all rows. The caller makes sure that nothing foreign reaches the user."""
     scope = _current.get() or Scope()
-    before, scope.is_lifted = scope.is_lifted, True
+    was_lifted, scope.is_lifted = scope.is_lifted, True
     try:
         yield
     finally:
-        scope.is_lifted = before
+        scope.is_lifted = was_lifted

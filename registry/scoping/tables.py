@@ -13,7 +13,7 @@ from django.db.models.expressions import RawSQL
 from registry.models import Integration, Person
 from registry.rules.across import MAX_OTHERS
 
-_OWN = """
+_OWN_INTEGRATIONS = """
     SELECT integration.id FROM public.registry_membership membership
     JOIN public.registry_team team ON team.id = membership.team_id
     JOIN public.registry_indexedparty party ON party.team_slug = team.slug
@@ -28,7 +28,7 @@ _OWN = """
     UNION ALL SELECT id FROM public.registry_integration WHERE created_by_id = {person} AND in_force_id IS NULL
 """
 SETS = f"""
-    scope_integration AS MATERIALIZED (SELECT id, slug FROM public.registry_integration WHERE id IN ({_OWN})),
+    scope_integration AS MATERIALIZED (SELECT id, slug FROM public.registry_integration WHERE id IN ({_OWN_INTEGRATIONS})),
     scope_party AS MATERIALIZED (
         SELECT DISTINCT system_slug, team_slug FROM public.registry_indexedparty WHERE revision_id IN (
             SELECT id FROM public.registry_revision WHERE integration_id IN (SELECT id FROM scope_integration))),
@@ -108,35 +108,37 @@ SHARED = frozenset(
 """Tables that are visible in full. Any row may name a user, so lists of users have a limit of their own: `people`."""
 
 
-def own_integrations(person: Person) -> RawSQL:
+def select_own_integrations(person: Person) -> RawSQL:
     """Select the ids of the integrations that one of the user's teams is party to or is asked to sign, that the user
     owns, or that the user created and that are not approved yet.
     """
-    return RawSQL(_OWN.format(person=int(person.pk)), ())  # noqa: S611
+    return RawSQL(_OWN_INTEGRATIONS.format(person=int(person.pk)), ())  # noqa: S611
 
 
 @cache
-def visible_rows() -> dict[str, str]:
+def build_visible_row_queries() -> dict[str, str]:
     """Return the query that replaces each table, with `{person}` for the id of the user."""
-    conditions = {model._meta.db_table: condition_of(model) or "false" for model in limited_models()} | CONDITIONS
+    conditions = {
+        model._meta.db_table: build_condition(model) or "false" for model in list_limited_models()
+    } | CONDITIONS
     return {table: f"SELECT * FROM public.{table} WHERE {where}" for table, where in conditions.items()} | QUERIES
 
 
-def limited_models() -> list[type[Model]]:
-    every = apps.get_app_config("registry").get_models(include_auto_created=True)
-    return [model for model in every if model._meta.db_table not in SHARED]
+def list_limited_models() -> list[type[Model]]:
+    all_models = apps.get_app_config("registry").get_models(include_auto_created=True)
+    return [model for model in all_models if model._meta.db_table not in SHARED]
 
 
-def condition_of(model: type[Model]) -> str:
+def build_condition(model: type[Model]) -> str:
     """Return the condition that follows the shortest chain of required foreign keys to an integration, or ""."""
-    found = []
+    conditions = []
     for field in model._meta.fields:
         parent = field.related_model
         if field.null or not isinstance(parent, type):
             continue
         if parent is Integration:
             return f"{field.column} IN (SELECT id FROM scope_integration)"
-        if above := condition_of(parent):
-            keys = f"SELECT {parent._meta.pk.column} FROM public.{parent._meta.db_table} WHERE {above}"
-            found.append(f"{field.column} IN ({keys})")
-    return min(found, key=lambda each: each.count("SELECT"), default="")
+        if parent_condition := build_condition(parent):
+            keys = f"SELECT {parent._meta.pk.column} FROM public.{parent._meta.db_table} WHERE {parent_condition}"
+            conditions.append(f"{field.column} IN ({keys})")
+    return min(conditions, key=lambda condition: condition.count("SELECT"), default="")

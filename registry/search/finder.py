@@ -18,25 +18,25 @@ from registry import permissions, scoping
 from registry.models import Event, Person, Release, Revision, Tag
 from registry.models.search import SAMPLE_STEP
 from registry.record import labels, pointers
-from registry.scoping.statements import restricted_user
+from registry.scoping.statements import get_restricted_user
 from registry.search import fragments, words
 from registry.search.fragments import Marked
-from registry.search.question import KINDS, Question, Term
+from registry.search.question import KINDS, SearchQuery, Term
 
-IN_ENTRIES = tuple(list(KINDS)[: list(KINDS).index("tag")])
+ENTRY_KINDS = tuple(list(KINDS)[: list(KINDS).index("tag")])
 """The kinds that are found by their words in the table of entries. The others have separate queries."""
 PER_KIND = 5
 MAX_OF_ONE_KIND = 50
-ENOUGH = MAX_OF_ONE_KIND + 1
-MAX_WEIGHED = 100
+FETCH_LIMIT = MAX_OF_ONE_KIND + 1
+MAX_RANKED = 100
 """The maximum number of matches of each kind that are ranked. Exact matches of the title come first, followed by titles
 that contain every word.
 """
 MAX_MS = 2_000
 """The time limit of a search in milliseconds."""
-MAX_BEGUN = 24
+MAX_COMPLETIONS = 24
 """The maximum number of words for a typed beginning, shortest first. Longer ones are found by typing more."""
-MAX_READINGS = 3
+MAX_CORRECTIONS = 3
 MIN_MISTYPED_LENGTH = 4
 EXACT = 0
 """The rank of results whose name is exactly the query."""
@@ -46,7 +46,7 @@ HASH = re.compile(r"(?:\d{1,18}-)?([0-9a-f]{8,64})")
 VERSION = re.compile(r"v?(\d{1,6})\.(\d{1,6})")
 REQUEST_ID = re.compile(r"(?=.*\d)[A-Za-z0-9][A-Za-z0-9._:@/+=-]{7,99}")
 
-WITHIN = "SELECT set_config('statement_timeout', %s, true), set_config('enable_seqscan', 'off', true)"
+SET_LIMITS = "SELECT set_config('statement_timeout', %s, true), set_config('enable_seqscan', 'off', true)"
 
 ENTRIES = """
 SELECT asked.kind, best.fitting, best.tier, entry.pointer, entry.title, entry.anchor, entry.lines,
@@ -93,7 +93,7 @@ WITH visible AS MATERIALIZED (
 )"""
 OF_VISIBLE = "SELECT * FROM visible WHERE kind = asked.kind AND (numnode(words) = 0 OR vector @@ words)"
 
-BEGUN = """
+COMPLETIONS = """
 SELECT asked.text, near.text
 FROM unnest(%s::text[]) AS asked (text)
 CROSS JOIN LATERAL (
@@ -103,7 +103,7 @@ CROSS JOIN LATERAL (
 """
 
 # Finds alternatives for words that no known word starts with: first words that contain them, then similar ones.
-READINGS = """
+CORRECTIONS = """
 SELECT asked.text, near.text
 FROM unnest(%s::text[]) AS asked (text)
 CROSS JOIN LATERAL (
@@ -158,10 +158,10 @@ class Group:
 
 
 @dataclass(frozen=True, slots=True)
-class Answer:
+class SearchResults:
     """The results of a search, and how the query was interpreted."""
 
-    question: Question
+    question: SearchQuery
     groups: list[Group] = field(default_factory=list)
     instead: Words = field(default_factory=dict)
     """Unknown words in the query, with the words that were searched for instead."""
@@ -172,134 +172,141 @@ class Answer:
         return (hit for group in self.groups for hit in group.hits)
 
 
-def find(question: Question, *, by: Person, per_kind: int = PER_KIND) -> Answer:
+def find(question: SearchQuery, *, by: Person, per_kind: int = PER_KIND) -> SearchResults:
     """Return the results that this user may see."""
     if question.asks_nothing or not permissions.may_read(by):
-        return Answer(question)
-    shown = MAX_OF_ONE_KIND if len(question.kinds) == 1 else per_kind
+        return SearchResults(question)
+    limit = MAX_OF_ONE_KIND if len(question.kinds) == 1 else per_kind
     try:
         with transaction.atomic():
-            _within_bounds()
-            return _found(question, by, shown)
-    except OperationalError as refused:
-        if "statement timeout" not in str(refused):
+            _set_query_limits()
+            return _run_search(question, by, limit)
+    except OperationalError as error:
+        if "statement timeout" not in str(error):
             raise
-        return Answer(question, took_too_long=True)
+        return SearchResults(question, took_too_long=True)
 
 
-def _within_bounds() -> None:
+def _set_query_limits() -> None:
     with connection.cursor() as cursor:
-        cursor.execute(WITHIN, [str(MAX_MS)])
+        cursor.execute(SET_LIMITS, [str(MAX_MS)])
 
 
-def _found(question: Question, by: Person, shown: int) -> Answer:
-    groups = [*_entries(question, shown), *_others(question, by, shown)]
+def _run_search(question: SearchQuery, by: Person, limit: int) -> SearchResults:
+    groups = [*_search_entries(question, limit), *_search_other_kinds(question, by, limit)]
     if groups or not question.terms:
-        return Answer(question, groups)
-    instead = _readings(question)
-    groups = _entries(question.reread(instead), shown) if instead else []
-    return Answer(question, groups, instead if groups else {})
+        return SearchResults(question, groups)
+    corrections = _find_corrections(question)
+    groups = _search_entries(question.with_corrections(corrections), limit) if corrections else []
+    return SearchResults(question, groups, corrections if groups else {})
 
 
 # --- what is found by its words ----------------------------------------------------------------------------------
 
 
-def _entries(question: Question, shown: int) -> list[Group]:
-    kinds = [each for each in IN_ENTRIES if not question.kinds or each in question.kinds]
+def _search_entries(question: SearchQuery, limit: int) -> list[Group]:
+    kinds = [kind for kind in ENTRY_KINDS if not question.kinds or kind in question.kinds]
     if not question.terms and not question.kinds:
         kinds = ["integration"]
     if not kinds:
         return []
-    asked = {**_asked(question, _begun(question)), "kinds": kinds, "most": MAX_WEIGHED, "shown": shown}
+    params = {
+        **_build_tsqueries(question, _find_completions(question)),
+        "kinds": kinds,
+        "most": MAX_RANKED,
+        "shown": limit,
+    }
     with connection.cursor() as cursor:
-        cursor.execute(_statement(kinds, question), asked)
-        found = cursor.fetchall()
+        cursor.execute(_build_sql(kinds, question), params)
+        all_rows = cursor.fetchall()
     groups = []
-    for (kind, count), rows in groupby(found, key=itemgetter(0, 1)):
+    for (kind, count), rows in groupby(all_rows, key=itemgetter(0, 1)):
         best, *others = rows
-        hits = [_hit(question.terms, kind, *row) for _, _, _, *row in (best, *others)]
-        groups.append((best[2] == EXACT, Group(kind, hits, count, count >= MAX_WEIGHED)))
+        hits = [_build_hit(question.terms, kind, *row) for _, _, _, *row in (best, *others)]
+        groups.append((best[2] == EXACT, Group(kind, hits, count, count >= MAX_RANKED)))
     # Groups with an exact match of the name come first.
     return [group for _, group in sorted(groups, key=itemgetter(0), reverse=True)]
 
 
-def _statement(kinds: list[str], question: Question) -> str:
-    if restricted_user():
+def _build_sql(kinds: list[str], question: SearchQuery) -> str:
+    if get_restricted_user():
         return VISIBLE + ENTRIES.format(of_each_kind=OF_VISIBLE)
     # Several words rarely have enough matches in the sample, so that it would only add to the cost.
-    is_sampled = sum(len(each.words) for each in question.terms) <= 1
+    is_sampled = sum(len(term.words) for term in question.terms) <= 1
     parts = [OF_SAMPLE.format(step=SAMPLE_STEP)] if is_sampled else []
     outside_sample = f"AND id %% {SAMPLE_STEP} <> 0" if is_sampled else ""
-    parts += [OF_KIND.format(kind=each, outside_sample=outside_sample) for each in kinds]
+    parts += [OF_KIND.format(kind=kind, outside_sample=outside_sample) for kind in kinds]
     return ENTRIES.format(of_each_kind="UNION ALL".join(parts))
 
 
-def _begun(question: Question) -> Words:
+def _find_completions(question: SearchQuery) -> Words:
     """Return the known words that start with the words of the query.
 
     They are looked up once and then searched for as whole words. With prefixes, the index would collect all matching
     words again for each kind, while a search for whole words can stop early.
     """
-    beginnings = {each.words[-1] for each in question.terms if not each.is_whole and each.words[-1].isalpha()}
-    return _looked_up(BEGUN, sorted(beginnings), MAX_BEGUN)
+    beginnings = {term.words[-1] for term in question.terms if not term.is_whole and term.words[-1].isalpha()}
+    return _look_up_words(COMPLETIONS, sorted(beginnings), MAX_COMPLETIONS)
 
 
-def _asked(question: Question, begun: Words) -> dict[str, Any]:
+def _build_tsqueries(question: SearchQuery, completions: Words) -> dict[str, Any]:
     """Return the query in PostgreSQL's syntax. No escaping is needed, because words and marks contain only letters,
     digits and the characters `.`, `-` and `_`.
     """
     terms = question.terms
-    narrow = [f"'{each}'" for each in question.marks] + [f"!'{each}'" for each in question.without_marks]
-    narrow += [f"!{_anywhere(each, {})}" for each in question.without]
-    fitting = [_anywhere(each, begun) for each in terms] if len(terms) > 1 else []
-    own = [f"({' | '.join(_written(each, begun) for each in terms)})"] if terms else []
-    whole = " ".join(word for each in terms for word in each.words)[: words.MAX_TITLE_LENGTH]
+    filters = [f"'{mark}'" for mark in question.marks] + [f"!'{mark}'" for mark in question.without_marks]
+    filters += [f"!{_format_term_anywhere(term, {})}" for term in question.without]
+    all_terms = [_format_term_anywhere(term, completions) for term in terms] if len(terms) > 1 else []
+    any_term = [f"({' | '.join(_format_term(term, completions) for term in terms)})"] if terms else []
+    full_title = " ".join(word for term in terms for word in term.words)[: words.MAX_TITLE_LENGTH]
     return {
-        "exact": " & ".join([f"'={whole}'", *narrow]),
-        "titled": " & ".join([*(_written(each, begun, "^") for each in terms), *narrow]),
-        "fitting": " & ".join([*fitting, *own, *narrow]),
-        "rank": " | ".join(f"{_written(each, begun)} | {_written(each, begun, '^')}" for each in terms),
+        "exact": " & ".join([f"'={full_title}'", *filters]),
+        "titled": " & ".join([*(_format_term(term, completions, "^") for term in terms), *filters]),
+        "fitting": " & ".join([*all_terms, *any_term, *filters]),
+        "rank": " | ".join(
+            f"{_format_term(term, completions)} | {_format_term(term, completions, '^')}" for term in terms
+        ),
     }
 
 
-def _anywhere(term: Term, begun: Words) -> str:
+def _format_term_anywhere(term: Term, completions: Words) -> str:
     """Match a term in the piece itself or in the name of its integration."""
-    return f"({_written(term, begun)} | {_written(term, begun, '~')})"
+    return f"({_format_term(term, completions)} | {_format_term(term, completions, '~')})"
 
 
-def _written(term: Term, begun: Words, sign: str = "") -> str:
-    return f"({' | '.join(_in_a_row(each, sign, begun, term.is_whole) for each in term.readings)})"
+def _format_term(term: Term, completions: Words, prefix: str = "") -> str:
+    return f"({' | '.join(_format_phrase(reading, prefix, completions, term.is_whole) for reading in term.readings)})"
 
 
-def _in_a_row(reading: Sequence[str], sign: str, begun: Words, is_whole: bool) -> str:
+def _format_phrase(reading: Sequence[str], prefix: str, completions: Words, is_whole: bool) -> str:
     *first, last = reading
-    ends = [last] if is_whole else list(dict.fromkeys([last, *begun.get(last, ())]))
+    ends = [last] if is_whole else list(dict.fromkeys([last, *completions.get(last, ())]))
     # Words with digits are rare, so that a search for their prefix is fast.
-    beginning = "" if is_whole or last.isalpha() else ":*"
-    end = " | ".join([f"'{sign}{each}'{beginning}" for each in ends] + ([] if first else [f"'{sign}+{last}'"]))
-    return " <-> ".join([*(f"'{sign}{each}'" for each in first), f"({end})"])
+    wildcard = "" if is_whole or last.isalpha() else ":*"
+    end = " | ".join([f"'{prefix}{word}'{wildcard}" for word in ends] + ([] if first else [f"'{prefix}+{last}'"]))
+    return " <-> ".join([*(f"'{prefix}{word}'" for word in first), f"({end})"])
 
 
-def _hit(
+def _build_hit(
     terms: Sequence[Term],
     kind: str,
     pointer: str,
     title: str,
-    home: str,
+    default_anchor: str,
     lines: str,
     slug: str | None,
     name: str | None,
     state: str | None,
 ) -> Hit:
-    plain = words.plain(title)
-    found = fragments.match(plain, terms)
-    label, anchor, fragment = _best_line(json.loads(lines), home, terms, found)
+    plain_title = words.normalize(title)
+    title_match = fragments.match(plain_title, terms)
+    label, anchor, fragment = _find_best_line(json.loads(lines), default_anchor, terms, title_match)
     of_catalog = slug is None
     return Hit(
         kind,
-        fragments.marked(plain, found.spans),
+        fragments.highlight(plain_title, title_match.spans),
         slug=pointer.partition("/")[2] if of_catalog else slug or "",
-        where=() if of_catalog or kind == "integration" else (name or "", *_steps(pointer)),
+        where=() if of_catalog or kind == "integration" else (name or "", *_iter_parent_labels(pointer)),
         state=(state or "") if kind == "integration" else "",
         pointer="" if of_catalog else pointer,
         anchor=anchor,
@@ -308,23 +315,26 @@ def _hit(
     )
 
 
-def _best_line(
-    lines: list[list[str]], home: str, terms: Sequence[Term], titled: fragments.Match
+def _find_best_line(
+    lines: list[list[str]], default_anchor: str, terms: Sequence[Term], title_match: fragments.Match
 ) -> tuple[str, str, Marked]:
     """Return the line with the most terms that are missing in the title, or else a sentence that contains a term."""
-    best, chosen = (0, 0, False), ("", home, list[tuple[str, bool]]())
+    best_weight, best_line = (0, 0, False), ("", default_anchor, list[tuple[str, bool]]())
     for label, anchor, text in lines:
-        plain = words.plain(text)
-        found = fragments.match(plain, terms)
-        is_sentence = plain.count(" ") > 3
-        weight = (len(found.terms - titled.terms), len(found.terms) if is_sentence else 0, is_sentence)
-        if weight > best:
-            where = anchor if found.spans else home
-            best, chosen = weight, (label, where, fragments.marked(plain, found.spans, width=fragments.WIDTH))
-    return chosen
+        plain_text = words.normalize(text)
+        line_match = fragments.match(plain_text, terms)
+        is_sentence = plain_text.count(" ") > 3
+        weight = (len(line_match.terms - title_match.terms), len(line_match.terms) if is_sentence else 0, is_sentence)
+        if weight > best_weight:
+            line_anchor = anchor if line_match.spans else default_anchor
+            best_weight, best_line = (
+                weight,
+                (label, line_anchor, fragments.highlight(plain_text, line_match.spans, width=fragments.WIDTH)),
+            )
+    return best_line
 
 
-def _steps(pointer: str) -> Iterator[str]:
+def _iter_parent_labels(pointer: str) -> Iterator[str]:
     """Yield the labels of the parts that contain a piece, such as Contracts and payments-api. Its own list and title
     are shown separately.
     """
@@ -332,113 +342,125 @@ def _steps(pointer: str) -> Iterator[str]:
         yield step[1:-1].removeprefix("\\") if step.startswith("[") else labels.format_field(step)
 
 
-def _readings(question: Question) -> Words:
+def _find_corrections(question: SearchQuery) -> Words:
     """Return alternatives for words that no known word starts with."""
-    single = (each.words[0] for each in question.terms if len(each.words) == 1)
-    return _looked_up(READINGS, [each for each in single if len(each) >= MIN_MISTYPED_LENGTH], MAX_READINGS)
+    single_words = (term.words[0] for term in question.terms if len(term.words) == 1)
+    return _look_up_words(
+        CORRECTIONS, [word for word in single_words if len(word) >= MIN_MISTYPED_LENGTH], MAX_CORRECTIONS
+    )
 
 
-def _looked_up(query: str, asked: Sequence[str], limit: int) -> Words:
-    if not asked:
+def _look_up_words(query: str, query_words: Sequence[str], limit: int) -> Words:
+    if not query_words:
         return {}
     with connection.cursor() as cursor:
-        cursor.execute(query, [list(asked), limit])
-        found: Words = {}
-        for word, near in cursor.fetchall():
-            found[word] = (*found.get(word, ()), near)
-    return found
+        cursor.execute(query, [list(query_words), limit])
+        alternatives: Words = {}
+        for word, alternative in cursor.fetchall():
+            alternatives[word] = (*alternatives.get(word, ()), alternative)
+    return alternatives
 
 
 # --- what is found by other means --------------------------------------------------------------------------------
 
 
-def _others(question: Question, by: Person, shown: int) -> Iterator[Group]:
+def _search_other_kinds(question: SearchQuery, by: Person, limit: int) -> Iterator[Group]:
     if question.marks or not question.terms:
         return
-    ways: dict[str, Callable[[], Iterable[Hit]]] = {
-        "tag": lambda: _tags(question),
-        "person": lambda: _people(question),
-        "revision": lambda: _revisions(question),
-        "release": lambda: _releases(question),
-        "act": lambda: _acts(question, by),
+    searches: dict[str, Callable[[], Iterable[Hit]]] = {
+        "tag": lambda: _search_tags(question),
+        "person": lambda: _search_people(question),
+        "revision": lambda: _search_revisions(question),
+        "release": lambda: _search_releases(question),
+        "act": lambda: _search_events(question, by),
     }
-    for kind, look in ways.items():
+    for kind, search in searches.items():
         if not question.kinds or kind in question.kinds:
-            hits = list(look())
+            hits = list(search())
             if hits:
-                yield Group(kind, hits[:shown], len(hits), len(hits) > MAX_OF_ONE_KIND)
+                yield Group(kind, hits[:limit], len(hits), len(hits) > MAX_OF_ONE_KIND)
 
 
-def _tags(question: Question) -> Iterator[Hit]:
-    found = Tag.objects.in_use()
-    for each in question.terms:
-        found = found.filter(slug__contains=each.text.lower())
-    for tag in found.order_by("slug")[:ENOUGH]:
-        yield Hit("tag", fragments.marked(tag.slug, fragments.match(tag.slug, question.terms).spans), slug=tag.slug)
+def _search_tags(question: SearchQuery) -> Iterator[Hit]:
+    tags = Tag.objects.in_use()
+    for term in question.terms:
+        tags = tags.filter(slug__contains=term.text.lower())
+    for tag in tags.order_by("slug")[:FETCH_LIMIT]:
+        yield Hit("tag", fragments.highlight(tag.slug, fragments.match(tag.slug, question.terms).spans), slug=tag.slug)
 
 
-def _people(question: Question) -> Iterator[Hit]:
-    called = Concat("first_name", Value(" "), "last_name", Value(" "), "username", output_field=CharField())
-    found = scoping.people().filter(is_active=True).annotate(called=called)
-    for each in question.terms:
-        found = found.filter(called__unaccent__icontains=each.text)
-    for each in question.without:
-        found = found.exclude(called__unaccent__icontains=each.text)
-    for person in found.order_by("first_name", "last_name", "username")[:ENOUGH]:
-        name = words.plain(person.name)
-        yield Hit("person", fragments.marked(name, fragments.match(name, question.terms).spans), slug=person.username)
+def _search_people(question: SearchQuery) -> Iterator[Hit]:
+    full_name = Concat("first_name", Value(" "), "last_name", Value(" "), "username", output_field=CharField())
+    people = scoping.select_people().filter(is_active=True).annotate(called=full_name)
+    for term in question.terms:
+        people = people.filter(called__unaccent__icontains=term.text)
+    for term in question.without:
+        people = people.exclude(called__unaccent__icontains=term.text)
+    for person in people.order_by("first_name", "last_name", "username")[:FETCH_LIMIT]:
+        name = words.normalize(person.name)
+        yield Hit(
+            "person", fragments.highlight(name, fragments.match(name, question.terms).spans), slug=person.username
+        )
 
 
-def _revisions(question: Question) -> Iterator[Hit]:
+def _search_revisions(question: SearchQuery) -> Iterator[Hit]:
     """Find revisions by the beginning of their content hash, or by their version together with words of the
     integration's name.
     """
-    found = Revision.objects.select_related("integration").defer("document").order_by("-id")
-    for _, start in _asked_as(HASH, question):
-        for each in found.filter(content_hash__startswith=start[1])[:ENOUGH]:
-            yield _hashed("revision", each, each.version, each.content_hash, start[1])
-    for term, version in _asked_as(VERSION, question):
-        others = replace(question, terms=tuple(each for each in question.terms if each is not term))
+    revisions = Revision.objects.select_related("integration").defer("document").order_by("-id")
+    for _, start in _match_terms(HASH, question):
+        for revision in revisions.filter(content_hash__startswith=start[1])[:FETCH_LIMIT]:
+            yield _build_hash_hit("revision", revision, revision.version, revision.content_hash, start[1])
+    for term, version in _match_terms(VERSION, question):
+        others = replace(question, terms=tuple(other for other in question.terms if other is not term))
         numbers = {"major": int(version[1]), "minor": int(version[2])}
-        for each in found.filter(integration__slug__in=_named(others), **numbers)[:ENOUGH]:
-            yield _hashed("revision", each, each.version, each.content_hash)
+        for revision in revisions.filter(integration__slug__in=_find_integration_slugs(others), **numbers)[
+            :FETCH_LIMIT
+        ]:
+            yield _build_hash_hit("revision", revision, revision.version, revision.content_hash)
 
 
-def _named(question: Question) -> list[str]:
+def _find_integration_slugs(question: SearchQuery) -> list[str]:
     """Return the best matching integrations."""
     if not question.terms:
         return []
-    return [hit.slug for group in _entries(replace(question, kinds=("integration",)), PER_KIND) for hit in group.hits]
+    return [
+        hit.slug for group in _search_entries(replace(question, kinds=("integration",)), PER_KIND) for hit in group.hits
+    ]
 
 
-def _releases(question: Question) -> Iterator[Hit]:
+def _search_releases(question: SearchQuery) -> Iterator[Hit]:
     """Find releases by the beginning of the hash in their ETag, or of the content hash of their revision."""
-    found = Release.objects.select_related("integration", "environment", "revision").order_by("-id")
-    found = found.defer("body", "revision__document")
-    for _, start in _asked_as(HASH, question):
-        tagged = found.filter(sha256__startswith=start[1])[:ENOUGH]
-        served = found.filter(revision__content_hash__startswith=start[1])[:ENOUGH]
-        for each in dict.fromkeys([*tagged, *served]):
-            yield _hashed("release", each, f"{each.number} in {each.environment.name}", each.sha256, start[1])
+    releases = Release.objects.select_related("integration", "environment", "revision").order_by("-id")
+    releases = releases.defer("body", "revision__document")
+    for _, start in _match_terms(HASH, question):
+        by_etag = releases.filter(sha256__startswith=start[1])[:FETCH_LIMIT]
+        by_content = releases.filter(revision__content_hash__startswith=start[1])[:FETCH_LIMIT]
+        for release in dict.fromkeys([*by_etag, *by_content]):
+            yield _build_hash_hit(
+                "release", release, f"{release.number} in {release.environment.name}", release.sha256, start[1]
+            )
 
 
-def _acts(question: Question, by: Person) -> Iterator[Hit]:
+def _search_events(question: SearchQuery, by: Person) -> Iterator[Hit]:
     """Find events by the id of their request."""
     if permissions.may_read_audit_log(by):
-        for term, _ in _asked_as(REQUEST_ID, question):
-            for each in Event.objects.filter(request_id=term.text)[:ENOUGH]:
-                yield Hit("act", [(each.subject, False)], slug=term.text, where=(each.kind,), row=each)
+        for term, _ in _match_terms(REQUEST_ID, question):
+            for event in Event.objects.filter(request_id=term.text)[:FETCH_LIMIT]:
+                yield Hit("act", [(event.subject, False)], slug=term.text, where=(event.kind,), row=event)
 
 
-def _asked_as(pattern: re.Pattern[str], question: Question) -> Iterator[tuple[Term, re.Match[str]]]:
+def _match_terms(pattern: re.Pattern[str], question: SearchQuery) -> Iterator[tuple[Term, re.Match[str]]]:
     for term in question.terms:
-        if found := pattern.fullmatch(term.text):
-            yield term, found
+        if match := pattern.fullmatch(term.text):
+            yield term, match
 
 
-def _hashed(kind: str, row: Revision | Release, number: str, hashed: str, start: str = "") -> Hit:
+def _build_hash_hit(kind: str, row: Revision | Release, number: str, digest: str, start: str = "") -> Hit:
     """Return a revision or release, with the matching part of its hash highlighted."""
-    begins = len(start) if hashed.startswith(start) else 0
-    fragment = [(part, found) for part, found in ((hashed[:begins], True), (hashed[begins:], False)) if part]
+    match_length = len(start) if digest.startswith(start) else 0
+    fragment = [
+        (part, is_match) for part, is_match in ((digest[:match_length], True), (digest[match_length:], False)) if part
+    ]
     name = row.integration.name
     return Hit(kind, [(f"{name} {number}", False)], slug=row.integration.slug, label="Hash", fragment=fragment, row=row)

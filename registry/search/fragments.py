@@ -27,48 +27,55 @@ class Match:
 
 def match(text: str, terms: Sequence[Term]) -> Match:
     """Find the terms in a plain text."""
-    found = list(islice(words.chunks(text), MAX_CHUNKS))
-    row = [word for chunk in found for word in chunk.words]
-    whole = [words.Word(each.joined, each.words[0].start, each.words[-1].end) for each in found if each.joined]
+    chunks = list(islice(words.iter_chunks(text), MAX_CHUNKS))
+    text_words = [word for chunk in chunks for word in chunk.words]
+    joined_words = [
+        words.Word(chunk.joined, chunk.words[0].start, chunk.words[-1].end) for chunk in chunks if chunk.joined
+    ]
     spans: set[tuple[int, int]] = set()
-    met = set()
+    matched_terms = set()
     for term in terms:
         for reading in term.readings:
-            if places := [*_runs(row, reading, is_whole=term.is_whole), *_runs(whole, reading, is_whole=True)]:
+            if places := [
+                *_find_runs(text_words, reading, is_whole=term.is_whole),
+                *_find_runs(joined_words, reading, is_whole=True),
+            ]:
                 spans.update(places)
-                met.add(term.text)
-    return Match(tuple(sorted(spans)), frozenset(met))
+                matched_terms.add(term.text)
+    return Match(tuple(sorted(spans)), frozenset(matched_terms))
 
 
-def _runs(row: Sequence[words.Word], reading: tuple[str, ...], *, is_whole: bool) -> Iterator[tuple[int, int]]:
+def _find_runs(
+    text_words: Sequence[words.Word], reading: tuple[str, ...], *, is_whole: bool
+) -> Iterator[tuple[int, int]]:
     """Yield the positions where these words follow each other. The last one may be a prefix, unless `is_whole`."""
     *first, last = reading
     length = len(first)
-    for at in range(len(row) - length):
-        end = row[at + length]
+    for index in range(len(text_words) - length):
+        end = text_words[index + length]
         if (end.text == last or (not is_whole and end.text.startswith(last))) and all(
-            row[at + place].text == word for place, word in enumerate(first)
+            text_words[index + place].text == word for place, word in enumerate(first)
         ):
-            yield row[at].start, end.end
+            yield text_words[index].start, end.end
 
 
-def marked(text: str, spans: Iterable[tuple[int, int]], *, width: int = 0) -> Marked:
+def highlight(text: str, spans: Iterable[tuple[int, int]], *, width: int = 0) -> Marked:
     """Mark the spans in a text. With `width`, shorten the text to about that many characters around the first span."""
     ordered = list(spans)
-    start, end = _window(text, ordered, width) if width and len(text) > width else (0, len(text))
+    start, end = _choose_window(text, ordered, width) if width and len(text) > width else (0, len(text))
     parts: Marked = [("…", False)] if start else []
-    at = start
-    for begins, ends in ordered:
-        if begins < at or ends > end:
+    position = start
+    for span_start, span_end in ordered:
+        if span_start < position or span_end > end:
             continue
-        parts += [(text[at:begins], False), (text[begins:ends], True)]
-        at = ends
-    parts += [(text[at:end], False)]
+        parts += [(text[position:span_start], False), (text[span_start:span_end], True)]
+        position = span_end
+    parts += [(text[position:end], False)]
     parts += [("…", False)] if end < len(text) else []
-    return [each for each in parts if each[0]]
+    return [part for part in parts if part[0]]
 
 
-def _window(text: str, spans: list[tuple[int, int]], width: int) -> tuple[int, int]:
+def _choose_window(text: str, spans: list[tuple[int, int]], width: int) -> tuple[int, int]:
     first = spans[0][0] if spans else 0
     start = max(0, min(first - BEFORE, len(text) - width))
     if start and (space := text.find(" ", start, first)) >= 0:

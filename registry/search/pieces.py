@@ -45,7 +45,7 @@ KINDS: dict[type[Part], str] = {
     AlertRoute: "alert",
 }
 """Parts that are separate search results. Other parts belong to the part or section that contains them."""
-OF_INTEGRATION = ("overview", "parties")
+INTEGRATION_SECTIONS = ("overview", "parties")
 """Sections that describe the integration as a whole."""
 ANCHORS = {
     "contracts": "contract-{}",
@@ -62,7 +62,7 @@ ANCHORS = {
     "steps": "saga-step-{}",
 }
 """Anchors of list items in the document, by position. The templates in templates/console/document use the same ids."""
-PLACES = {
+FIELD_ANCHORS = {
     "sla": "overview",
     "consistency": "consistency-model",
     "pact": "pact",
@@ -109,7 +109,7 @@ class Piece:
 
     @property
     def texts(self) -> Iterator[str]:
-        return (f"{each.text} {each.also}" if each.also else each.text for each in self.lines)
+        return (f"{line.text} {line.also}" if line.also else line.text for line in self.lines)
 
 
 @dataclass(frozen=True, slots=True)
@@ -125,119 +125,126 @@ class Row:
     digest: str
 
 
-def rows(name: str, slug: str, record: DesignRecord) -> list[Row]:
+def build_rows(name: str, slug: str, record: DesignRecord) -> list[Row]:
     """Return the search entries for an integration and its record."""
-    marks = _marks(record)
-    first = islice(pieces(name, slug, record), MAX_PIECES)
-    found = [row(each, context=f"{name}\n{slug}", marks=marks) for each in first]
-    return list({each.pointer: each for each in found}.values())
+    marks = _list_marks(record)
+    first_pieces = islice(iter_pieces(name, slug, record), MAX_PIECES)
+    rows = [build_row(piece, context=f"{name}\n{slug}", marks=marks) for piece in first_pieces]
+    return list({row.pointer: row for row in rows}.values())
 
 
-def catalog_row(noun: str, *, slug: str, name: str, said: Mapping[str, str], team: str = "") -> Row:
-    """Return the search entry for a system, team or environment. `said` contains its texts by label."""
-    lines = [Line(label, "", text) for label, text in {**said, "Address": slug}.items() if text]
-    return row(Piece(noun, f"{noun}/{slug}", name, lines=lines), marks=[f"@team={team}"] if team else [])
+def build_catalog_row(noun: str, *, slug: str, name: str, texts: Mapping[str, str], team: str = "") -> Row:
+    """Return the search entry for a system, team or environment. `texts` contains its texts by label."""
+    lines = [Line(label, "", text) for label, text in {**texts, "Address": slug}.items() if text]
+    return build_row(Piece(noun, f"{noun}/{slug}", name, lines=lines), marks=[f"@team={team}"] if team else [])
 
 
-def row(piece: Piece, *, context: str = "", marks: Iterable[str] = ()) -> Row:
+def build_row(piece: Piece, *, context: str = "", marks: Iterable[str] = ()) -> Row:
     """Return the search entry for a piece."""
-    vector = words.vector(piece.title, piece.texts, context=context, marks=(f"@in={piece.kind}", *marks))
-    lines = [[each.label, each.anchor, each.text] for each in piece.lines]
-    kept = json.dumps([piece.kind, piece.title, piece.anchor, lines, vector], ensure_ascii=False).encode()
-    digest = hashlib.blake2b(kept, digest_size=8).hexdigest()
+    vector = words.build_vector(piece.title, piece.texts, context=context, marks=(f"@in={piece.kind}", *marks))
+    lines = [[line.label, line.anchor, line.text] for line in piece.lines]
+    serialized = json.dumps([piece.kind, piece.title, piece.anchor, lines, vector], ensure_ascii=False).encode()
+    digest = hashlib.blake2b(serialized, digest_size=8).hexdigest()
     return Row(piece.kind, piece.pointer, piece.title, piece.anchor, lines, vector, digest)
 
 
-def pieces(name: str, slug: str, record: DesignRecord) -> Iterator[Piece]:
+def iter_pieces(name: str, slug: str, record: DesignRecord) -> Iterator[Piece]:
     """Yield the integration itself, then the pieces of its record in the order of the document."""
-    itself = Piece("integration", "", name)
-    below: list[Piece] = []
+    root = Piece("integration", "", name)
+    children: list[Piece] = []
     for pointer, section, value in pointers.iter_fields(record):
-        anchor = PLACES.get(section, section)
-        home = itself if section in OF_INTEGRATION else Piece("section", pointer, labels.format_field(section), anchor)
-        below += [home] if home is not itself else []
-        below += _read(value, section, pointer, anchor, home)
-    itself.lines.append(Line("Address", "", slug))
-    yield itself
-    yield from (each for each in below if each.lines or each.kind != "section")
+        anchor = FIELD_ANCHORS.get(section, section)
+        parent = (
+            root if section in INTEGRATION_SECTIONS else Piece("section", pointer, labels.format_field(section), anchor)
+        )
+        children += [parent] if parent is not root else []
+        children += _read_field(value, section, pointer, anchor, parent)
+    root.lines.append(Line("Address", "", slug))
+    yield root
+    yield from (piece for piece in children if piece.lines or piece.kind != "section")
 
 
-def _marks(record: DesignRecord) -> list[str]:
+def _list_marks(record: DesignRecord) -> list[str]:
     """Return the values by which a search can be filtered."""
-    asked: list[tuple[str, str | None]] = [("type", record.overview.type), ("criticality", record.overview.criticality)]
-    asked += [("team", each.team) for each in record.parties] + [("system", each.system) for each in record.parties]
-    return list(dict.fromkeys(f"@{name}={value}" for name, value in asked if value))
+    filters: list[tuple[str, str | None]] = [
+        ("type", record.overview.type),
+        ("criticality", record.overview.criticality),
+    ]
+    filters += [("team", party.team) for party in record.parties] + [
+        ("system", party.system) for party in record.parties
+    ]
+    return list(dict.fromkeys(f"@{name}={value}" for name, value in filters if value))
 
 
-def _read(value: Any, name: str, pointer: str, anchor: str, home: Piece) -> list[Piece]:
-    """Add the text of a section or field to the piece `home`, and return the separate pieces in it."""
+def _read_field(value: Any, name: str, pointer: str, anchor: str, parent: Piece) -> list[Piece]:
+    """Add the text of a section or field to the piece `parent`, and return the separate pieces in it."""
     if isinstance(value, Part):
-        return _read_part(value, pointer, anchor, home)
+        return _read_part(value, pointer, anchor, parent)
     if not isinstance(value, tuple) or not value or not isinstance(value[0], Part):
         return []
-    found: list[Piece] = []
-    for place, (step, each) in enumerate(zip(pointers.list_item_steps(value), value, strict=True), start=1):
-        at, where = pointer + step, _anchor_of_item(name, place, anchor)
-        kind = KINDS.get(type(each))
-        piece = Piece(kind, at, _title(each), where) if kind else home
-        found += [piece] if kind else []
-        found += _read_part(each, at, where, piece)
-    return found
+    pieces: list[Piece] = []
+    for position, (step, part) in enumerate(zip(pointers.list_item_steps(value), value, strict=True), start=1):
+        item_pointer, item_anchor = pointer + step, _build_item_anchor(name, position, anchor)
+        kind = KINDS.get(type(part))
+        piece = Piece(kind, item_pointer, _build_title(part), item_anchor) if kind else parent
+        pieces += [piece] if kind else []
+        pieces += _read_part(part, item_pointer, item_anchor, piece)
+    return pieces
 
 
-def _read_part(part: Part, pointer: str, anchor: str, home: Piece) -> list[Piece]:
+def _read_part(part: Part, pointer: str, anchor: str, parent: Piece) -> list[Piece]:
     if isinstance(part, Policy):
         # Policies contain only numbers and choices, which are not searched for.
         return []
-    found: list[Piece] = []
-    for at, name, value in pointers.iter_fields(part, pointer):
-        where = PLACES.get(name, "{}").format(anchor)
+    pieces: list[Piece] = []
+    for field_pointer, name, value in pointers.iter_fields(part, pointer):
+        field_anchor = FIELD_ANCHORS.get(name, "{}").format(anchor)
         if isinstance(value, Part) or (isinstance(value, tuple) and value and isinstance(value[0], Part)):
-            found += _read(value, name, at, where, home)
-        elif (text := _text(value)) and text not in (home.title, *home.title.split()):
-            home.lines.append(_line(part, name, where, text))
-    return found
+            pieces += _read_field(value, name, field_pointer, field_anchor, parent)
+        elif (text := _extract_text(value)) and text not in (parent.title, *parent.title.split()):
+            parent.lines.append(_build_line(part, name, field_anchor, text))
+    return pieces
 
 
-def _anchor_of_item(name: str, place: int, around: str) -> str:
+def _build_item_anchor(name: str, position: int, parent_anchor: str) -> str:
     pattern = ANCHORS.get(name)
     if pattern is None:
-        return around
-    own = pattern.format(place)
-    return f"{around}-{own}" if around.startswith("contract-") else own
+        return parent_anchor
+    anchor = pattern.format(position)
+    return f"{parent_anchor}-{anchor}" if parent_anchor.startswith("contract-") else anchor
 
 
-def _text(value: Any) -> str:
+def _extract_text(value: Any) -> str:
     if isinstance(value, tuple):
-        return ", ".join(each for each in value if isinstance(each, str))
+        return ", ".join(element for element in value if isinstance(element, str))
     return value if isinstance(value, str) else ""
 
 
-def _line(part: Part, name: str, anchor: str, text: str) -> Line:
+def _build_line(part: Part, name: str, anchor: str, text: str) -> Line:
     info = type(part).model_fields[name]
     extra = info.json_schema_extra
     language = str(extra.get("language", "")) if isinstance(extra, dict) else ""
     label = info.title or labels.format_field(name)
     if language == "json":
-        return Line(label, anchor, json_words(text, is_schema=name.endswith("schema")))
+        return Line(label, anchor, extract_json_words(text, is_schema=name.endswith("schema")))
     if language:
         return Line(label, anchor, " ".join(text.split())[:MAX_CODE_LENGTH])
-    if name in _choices(type(part)):
+    if name in _list_choice_fields(type(part)):
         return Line(label, anchor, labels.format_choice(text), also=text)
     return Line(label, anchor, text[:MAX_LINE_LENGTH])
 
 
 @cache
-def _choices(part: type[Part]) -> frozenset[str]:
+def _list_choice_fields(part: type[Part]) -> frozenset[str]:
     """Return the fields with a fixed set of values."""
     return frozenset(name for name, info in part.model_fields.items() if _is_choice(info))
 
 
 def _is_choice(info: FieldInfo) -> bool:
-    return any(get_origin(each) is Literal for each in (info.annotation, *get_args(info.annotation)))
+    return any(get_origin(annotation) is Literal for annotation in (info.annotation, *get_args(info.annotation)))
 
 
-def _title(part: Part) -> str:
+def _build_title(part: Part) -> str:
     match part:
         case Operation():
             title = f"{part.method or ''} {part.path or ''}".strip() or part.name
@@ -252,7 +259,7 @@ def _title(part: Part) -> str:
     return title or f"Unnamed {type(part).TITLE.lower()}"
 
 
-def json_words(text: str, *, is_schema: bool) -> str:
+def extract_json_words(text: str, *, is_schema: bool) -> str:
     """Return the names and texts of a JSON Schema, or the names and values of an example, without keywords and
     punctuation.
     """
@@ -260,36 +267,36 @@ def json_words(text: str, *, is_schema: bool) -> str:
         content = parse_untrusted(text, "json")
     except InvalidRecord:
         return " ".join(text.split())[:MAX_CODE_LENGTH]
-    found: list[str] = []
-    (_schema_words if is_schema else _example_words)(content, found)
-    return " · ".join(dict.fromkeys(found[:MAX_NAMES]))[:MAX_CODE_LENGTH]
+    texts: list[str] = []
+    (_collect_schema_words if is_schema else _collect_example_words)(content, texts)
+    return " · ".join(dict.fromkeys(texts[:MAX_NAMES]))[:MAX_CODE_LENGTH]
 
 
-def _schema_words(node: Any, found: list[str]) -> None:
+def _collect_schema_words(node: Any, texts: list[str]) -> None:
     if isinstance(node, list):
-        for each in node:
-            _schema_words(each, found)
+        for child in node:
+            _collect_schema_words(child, texts)
     if not isinstance(node, dict):
         return
-    found += [node[name] for name in _SCHEMA_TEXTS if isinstance(node.get(name), str)]
-    named = node.get("properties")
-    for name, value in named.items() if isinstance(named, dict) else ():
-        found.append(str(name))
-        _schema_words(value, found)
-    said = node.get("enum")
-    found += [each for each in said if isinstance(each, str)] if isinstance(said, list) else []
+    texts += [node[name] for name in _SCHEMA_TEXTS if isinstance(node.get(name), str)]
+    properties = node.get("properties")
+    for name, value in properties.items() if isinstance(properties, dict) else ():
+        texts.append(str(name))
+        _collect_schema_words(value, texts)
+    enum_values = node.get("enum")
+    texts += [choice for choice in enum_values if isinstance(choice, str)] if isinstance(enum_values, list) else []
     for name, value in node.items():
         if name not in ("properties", "enum", "required", "examples", "default"):
-            _schema_words(value, found)
+            _collect_schema_words(value, texts)
 
 
-def _example_words(node: Any, found: list[str]) -> None:
+def _collect_example_words(node: Any, texts: list[str]) -> None:
     if isinstance(node, dict):
         for name, value in node.items():
-            found.append(str(name))
-            _example_words(value, found)
+            texts.append(str(name))
+            _collect_example_words(value, texts)
     elif isinstance(node, list):
-        for each in node:
-            _example_words(each, found)
+        for child in node:
+            _collect_example_words(child, texts)
     elif isinstance(node, str):
-        found.append(node)
+        texts.append(node)

@@ -10,7 +10,7 @@ from registry.search import words
 
 MAX_LENGTH = 300
 MAX_WORDS = 10
-MIN_BEGINNING_LENGTH = 2
+MIN_PREFIX_LENGTH = 2
 """The minimum length for finding words by their beginning. Words with digits need one more character."""
 
 KINDS = {
@@ -62,7 +62,7 @@ class Term:
 
 
 @dataclass(frozen=True, slots=True)
-class Question:
+class SearchQuery:
     """A parsed query. `problems` describes the filters that were not understood."""
 
     text: str = ""
@@ -78,28 +78,28 @@ class Question:
         """Whether the query is empty, with neither words nor filters that restrict the results."""
         return not self.terms and not self.marks
 
-    def reread(self, readings: Mapping[str, tuple[str, ...]]) -> "Question":
+    def with_corrections(self, corrections: Mapping[str, tuple[str, ...]]) -> "SearchQuery":
         """Return the query with alternatives for mistyped words."""
         terms = (
-            replace(each, readings=tuple((word,) for word in readings[each.words[0]]))
-            if each.words[0] in readings
-            else each
-            for each in self.terms
+            replace(term, readings=tuple((word,) for word in corrections[term.words[0]]))
+            if term.words[0] in corrections
+            else term
+            for term in self.terms
         )
         return replace(self, terms=tuple(terms))
 
 
-def read(text: str) -> Question:
+def parse(text: str) -> SearchQuery:
     """Parse a query. Every text is valid, and punctuation without words is ignored."""
-    sane = text[:MAX_LENGTH].replace("\x00", " ").encode(errors="replace").decode()
-    plain = words.plain(sane).translate(_QUOTES)
-    reading = _Reading()
-    for token in _TOKEN.finditer(plain):
-        reading.take(token)
-    return reading.question(plain.strip())
+    clean_text = text[:MAX_LENGTH].replace("\x00", " ").encode(errors="replace").decode()
+    normalized = words.normalize(clean_text).translate(_QUOTES)
+    parser = _QueryParser()
+    for token in _TOKEN.finditer(normalized):
+        parser.add_token(token)
+    return parser.build_query(normalized.strip())
 
 
-class _Reading:
+class _QueryParser:
     """Collects the parts of a query from its tokens."""
 
     def __init__(self) -> None:
@@ -109,41 +109,41 @@ class _Reading:
         self.marks: dict[bool, list[str]] = {True: [], False: []}
         self.problems: list[str] = []
 
-    def take(self, token: re.Match[str]) -> None:
-        wanted = not token["minus"]
+    def add_token(self, token: re.Match[str]) -> None:
+        include = not token["minus"]
         if token["filter"] in FILTERS:
-            self._filter(token["filter"], token["value"].strip('"').lower(), wanted)
+            self._add_filter(token["filter"], token["value"].strip('"').lower(), include)
         elif token["phrase"] is not None:
-            self._term(token["phrase"], wanted, is_whole=True)
+            self._add_term(token["phrase"], include, is_whole=True)
         else:
-            self._term(token[0].removeprefix("-"), wanted)
+            self._add_term(token[0].removeprefix("-"), include)
 
-    def _filter(self, name: str, value: str, wanted: bool) -> None:
+    def _add_filter(self, name: str, value: str, include: bool) -> None:
         if name == "in":
-            self._kind(value, wanted)
+            self._add_kind(value, include)
             return
         value = value.replace("-", "_") if FILTERS[name] else value
         if not _PLAIN_VALUE.fullmatch(value) or (FILTERS[name] and value not in FILTERS[name]):
-            known = ", ".join(FILTERS[name]) or "its short name"
-            self.problems.append(f"{name}: takes {known}")
+            allowed_values = ", ".join(FILTERS[name]) or "its short name"
+            self.problems.append(f"{name}: takes {allowed_values}")
         else:
-            self.marks[wanted].append(f"@{name}={value}")
+            self.marks[include].append(f"@{name}={value}")
 
-    def _kind(self, value: str, wanted: bool) -> None:
-        found = [kind for kind, asked in KINDS.items() if value in (kind, asked)]
-        if not found or not wanted:
+    def _add_kind(self, value: str, include: bool) -> None:
+        kinds = [kind for kind, filter_name in KINDS.items() if value in (kind, filter_name)]
+        if not kinds or not include:
             self.problems.append(f"in: takes {', '.join(KINDS.values())}")
-        self.kinds += found if wanted else []
+        self.kinds += kinds if include else []
 
-    def _term(self, text: str, wanted: bool, *, is_whole: bool = False) -> None:
-        found = words.of(text)
-        kept = self.terms if wanted else self.without
-        if found and len(self.terms) + len(self.without) < MAX_WORDS:
-            is_short = len(found[-1]) < MIN_BEGINNING_LENGTH + (not found[-1].isalpha())
-            kept.append(Term(text, (found,), is_whole or not wanted or is_short))
+    def _add_term(self, text: str, include: bool, *, is_whole: bool = False) -> None:
+        term_words = words.tokenize(text)
+        terms = self.terms if include else self.without
+        if term_words and len(self.terms) + len(self.without) < MAX_WORDS:
+            is_short = len(term_words[-1]) < MIN_PREFIX_LENGTH + (not term_words[-1].isalpha())
+            terms.append(Term(text, (term_words,), is_whole or not include or is_short))
 
-    def question(self, text: str) -> Question:
-        return Question(
+    def build_query(self, text: str) -> SearchQuery:
+        return SearchQuery(
             text,
             tuple(self.terms),
             tuple(self.without),

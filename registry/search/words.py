@@ -17,7 +17,7 @@ MAX_WORD_LENGTH = 60
 MAX_JOINED_LENGTH = 40
 MAX_TITLE_LENGTH = 200
 MAX_WORDS = 4_000
-MAX_PLACES = 20
+MAX_POSITIONS = 20
 """The maximum number of stored positions of a word in one piece."""
 GAP = 10
 """The distance between the positions of two texts, so that no phrase matches across them."""
@@ -29,7 +29,7 @@ _WORD = re.compile(rf"(?:[^\W_]|[{_MARKS}])+")
 _RUN = rf"(?:[^\W_{_IDEOGRAPHS}]|[{_MARKS}])+"
 _CHUNK = re.compile(rf"[{_IDEOGRAPHS}]|{_RUN}(?:[-._]+{_RUN})*")
 _HUMP = re.compile(r"(?<=[a-z0-9])(?=[A-Z])|(?<=[A-Z])(?=[A-Z][a-z])")
-_KNOWN = re.compile(r"'([^\W\d_]{2,30})':")
+_DICTIONARY_WORD = re.compile(r"'([^\W\d_]{2,30})':")
 _LETTERS = str.maketrans({"ø": "o", "đ": "d", "ð": "d", "ł": "l", "þ": "th", "æ": "ae", "œ": "oe", "ı": "i"})
 
 
@@ -51,45 +51,45 @@ class Chunk:
     @property
     def joined(self) -> str:
         """The identifier without separators, or an empty string for a single word."""
-        return _joined(tuple(each.text for each in self.words))
+        return _join_words(tuple(word.text for word in self.words))
 
 
-def plain(text: str) -> str:
+def normalize(text: str) -> str:
     """Combine letters with their accents into single characters, so that positions match the visible text."""
     return unicodedata.normalize("NFC", text)
 
 
-def chunks(text: str) -> Iterator[Chunk]:
+def iter_chunks(text: str) -> Iterator[Chunk]:
     """Yield the words and identifiers of a plain text in order."""
-    for found in _CHUNK.finditer(text):
-        at = found.start()
-        words = tuple(Word(word, at + start, at + end) for word, start, end in _parts(found[0]))
+    for match in _CHUNK.finditer(text):
+        offset = match.start()
+        words = tuple(Word(word, offset + start, offset + end) for word, start, end in _split_chunk(match[0]))
         if words:
             yield Chunk(words)
 
 
-def of(text: str) -> tuple[str, ...]:
+def tokenize(text: str) -> tuple[str, ...]:
     """Return the normalized words of a text."""
-    return tuple(word for chunk in _CHUNK.findall(plain(text)) for word in _folded(chunk)[0])
+    return tuple(word for chunk in _CHUNK.findall(normalize(text)) for word in _fold_chunk(chunk)[0])
 
 
 @lru_cache(maxsize=20_000)
-def _folded(chunk: str) -> tuple[tuple[str, ...], str]:
+def _fold_chunk(chunk: str) -> tuple[tuple[str, ...], str]:
     """Return the normalized words of a chunk, and all of them joined if there are several."""
-    words = tuple(word for word, _, _ in _parts(chunk))
-    return words, _joined(words)
+    words = tuple(word for word, _, _ in _split_chunk(chunk))
+    return words, _join_words(words)
 
 
-def _joined(words: tuple[str, ...]) -> str:
+def _join_words(words: tuple[str, ...]) -> str:
     text = "".join(words) if len(words) > 1 else ""
     return text if len(text) <= MAX_JOINED_LENGTH else ""
 
 
-def _parts(chunk: str) -> Iterator[tuple[str, int, int]]:
+def _split_chunk(chunk: str) -> Iterator[tuple[str, int, int]]:
     """Yield the words of a chunk with their start and end."""
-    for found in _WORD.finditer(chunk):
-        start = found.start()
-        for part in _HUMP.split(found[0]):
+    for match in _WORD.finditer(chunk):
+        start = match.start()
+        for part in _HUMP.split(match[0]):
             if folded := fold(part):
                 yield folded, start, start + len(part)
             start += len(part)
@@ -99,58 +99,58 @@ def _parts(chunk: str) -> Iterator[tuple[str, int, int]]:
 def fold(word: str) -> str:
     """Return a word in lower case and without accents."""
     if not word.isascii():
-        marked = unicodedata.normalize("NFKD", word.casefold().translate(_LETTERS))
-        word = "".join(each for each in marked if each.isalnum())
+        decomposed = unicodedata.normalize("NFKD", word.casefold().translate(_LETTERS))
+        word = "".join(char for char in decomposed if char.isalnum())
     return word.lower()[:MAX_WORD_LENGTH]
 
 
-def known(vector: str) -> list[str]:
+def extract_dictionary_words(vector: str) -> list[str]:
     """Return the words of a vector that can be found by their beginning or despite typing errors. They consist only of
     letters, and are not too long.
     """
-    return _KNOWN.findall(vector)
+    return _DICTIONARY_WORD.findall(vector)
 
 
-def vector(title: str, texts: Iterable[str], *, context: str = "", marks: Iterable[str] = ()) -> str:
+def build_vector(title: str, texts: Iterable[str], *, context: str = "", marks: Iterable[str] = ()) -> str:
     """Return the words of a piece as the text of a tsvector."""
-    row = _Row()
-    whole = row.take(title, weight="A", signs=("", "^"))
+    builder = _VectorBuilder()
+    title_words = builder.add_text(title, weight="A", prefixes=("", "^"))
     for text in texts:
-        row.take(text)
-    row.take(context, signs=("~",))
-    exact = [f"={' '.join(whole)[:MAX_TITLE_LENGTH]}"] if whole else []
-    return " ".join([*row.written(), *(f"'{each}'" for each in (*exact, *marks))])
+        builder.add_text(text)
+    builder.add_text(context, prefixes=("~",))
+    exact = [f"={' '.join(title_words)[:MAX_TITLE_LENGTH]}"] if title_words else []
+    return " ".join([*builder.format_lexemes(), *(f"'{lexeme}'" for lexeme in (*exact, *marks))])
 
 
-class _Row:
+class _VectorBuilder:
     """Collects the words of several texts with their positions, starting at 1."""
 
     def __init__(self) -> None:
         self.places: dict[str, list[str]] = {}
         self.at = 0
 
-    def take(self, text: str, *, weight: str = "", signs: tuple[str, ...] = ("",)) -> list[str]:
+    def add_text(self, text: str, *, weight: str = "", prefixes: tuple[str, ...] = ("",)) -> list[str]:
         """Add the words of a text with each of the signs, and return them."""
-        met: list[str] = []
-        for chunk in _CHUNK.findall(plain(text)):
+        all_words: list[str] = []
+        for chunk in _CHUNK.findall(normalize(text)):
             if self.at > MAX_WORDS:
                 break
-            found, joined = _folded(chunk)
-            for place, word in enumerate(found, start=self.at + 1):
-                self._put(word, f"{place}{weight}", signs)
+            chunk_words, joined = _fold_chunk(chunk)
+            for position, word in enumerate(chunk_words, start=self.at + 1):
+                self._add_word(word, f"{position}{weight}", prefixes)
             if joined:
                 # The whole identifier has the position of its first word.
-                self._put(f"+{joined}", f"{self.at + 1}{weight}", signs)
-            self.at += len(found)
-            met += found
+                self._add_word(f"+{joined}", f"{self.at + 1}{weight}", prefixes)
+            self.at += len(chunk_words)
+            all_words += chunk_words
         self.at += GAP
-        return met
+        return all_words
 
-    def _put(self, word: str, place: str, signs: tuple[str, ...]) -> None:
-        for sign in signs:
-            held = self.places.setdefault(sign + word, [])
-            if len(held) < MAX_PLACES:
-                held.append(place)
+    def _add_word(self, word: str, position: str, prefixes: tuple[str, ...]) -> None:
+        for prefix in prefixes:
+            positions = self.places.setdefault(prefix + word, [])
+            if len(positions) < MAX_POSITIONS:
+                positions.append(position)
 
-    def written(self) -> list[str]:
-        return [f"'{word}':{','.join(places)}" for word, places in self.places.items()]
+    def format_lexemes(self) -> list[str]:
+        return [f"'{word}':{','.join(positions)}" for word, positions in self.places.items()]

@@ -41,7 +41,7 @@ def put(kind: str, *payloads: dict[str, Any]) -> None:
 
 def put_secret_mail(*, to: str, subject: str, text: str) -> None:
     """Queue an e-mail with its text encrypted, so that those who can read the outbox can't use the links in it."""
-    sealed = sealing.box(sealing.ACCOUNTS).encrypt(text.encode()).decode()
+    sealed = sealing.get_cipher(sealing.ACCOUNTS).encrypt(text.encode()).decode()
     put("secret_mail", {"to": to, "subject": subject, "sealed_text": sealed})
 
 
@@ -128,7 +128,7 @@ def _send_mail(payload: dict[str, Any]) -> None:
 
 
 def _send_secret_mail(payload: dict[str, Any]) -> None:
-    _send_mail(payload | {"text": sealing.box(sealing.ACCOUNTS).decrypt(payload["sealed_text"]).decode()})
+    _send_mail(payload | {"text": sealing.get_cipher(sealing.ACCOUNTS).decrypt(payload["sealed_text"]).decode()})
 
 
 SENDERS: dict[str, Callable[[dict[str, Any]], None]] = {

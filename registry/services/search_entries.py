@@ -22,7 +22,7 @@ WHERE NOT EXISTS (SELECT FROM registry_searchword WHERE text = word)
 
 def rewrite(integration: Integration, record: DesignRecord) -> None:
     """Update the search entries of an integration from its newest record."""
-    _replace(integration, pieces.rows(integration.name, integration.slug, record))
+    _replace(integration, pieces.build_rows(integration.name, integration.slug, record))
 
 
 @transaction.atomic
@@ -36,16 +36,18 @@ def renew(key: int) -> None:
 def build_system_row(system: System) -> Row:
     team = system.team.slug if system.team else ""
     texts = {"Description": system.description, "Team": team}
-    return pieces.catalog_row("system", slug=system.slug, name=system.name, said=texts, team=team)
+    return pieces.build_catalog_row("system", slug=system.slug, name=system.name, texts=texts, team=team)
 
 
 def build_team_row(team: Team) -> Row:
-    return pieces.catalog_row("team", slug=team.slug, name=team.name, said={"Contact": team.contact}, team=team.slug)
+    return pieces.build_catalog_row(
+        "team", slug=team.slug, name=team.name, texts={"Contact": team.contact}, team=team.slug
+    )
 
 
 def build_environment_row(environment: Environment) -> Row:
-    return pieces.catalog_row(
-        "environment", slug=environment.slug, name=environment.name, said={"Purpose": environment.purpose}
+    return pieces.build_catalog_row(
+        "environment", slug=environment.slug, name=environment.name, texts={"Purpose": environment.purpose}
     )
 
 
@@ -79,6 +81,6 @@ def build_entry(row: Row, integration: Integration | None = None) -> SearchEntry
 
 
 def _store_words(rows: Iterable[Row]) -> None:
-    if new_words := sorted({word for row in rows for word in words.known(row.vector)}):
+    if new_words := sorted({word for row in rows for word in words.extract_dictionary_words(row.vector)}):
         with connection.cursor() as cursor:
             cursor.execute(INSERT_WORDS, [new_words])

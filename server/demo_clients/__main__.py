@@ -107,12 +107,12 @@ def loyalty_of(given: argparse.Namespace) -> Iterator[tuple[str, str] | None]:
     if given.token:
         yield None
         return
-    from registry.management.demo_letters import address
+    from registry.management.demo_letters import build_url
     from server.demo_clients.tokens import CannotIssue, issued
 
     try:
         with issued("loyalty-service", "production") as plain:
-            yield address(), plain
+            yield build_url(), plain
     except CannotIssue as problem:
         raise CannotStart(str(problem)) from None
 

@@ -52,7 +52,7 @@ class Loyalty:
     """Reads a stream as a member of a consumer group."""
 
     def __init__(self, streams: redis.Redis, kept: Path, behaviour: Behaviour, integration: Integration) -> None:
-        self.streams, self.behaviour, self.about = streams, behaviour, letters.told()
+        self.streams, self.behaviour, self.about = streams, behaviour, letters.load_config()
         self.integration = integration
         self.points = sqlite3.connect(kept / "loyalty.db")
         self.points.execute(schema())
@@ -101,7 +101,7 @@ class Loyalty:
         except Unreadable as problem:
             self.behaviour.count("dead")
             say(f"puts aside {entry.get(b'message-id', b'?').decode(errors='replace')[:8]}: {problem.message}")
-            dead: Any = {**entry, **letters.dead(self.about, problem.error, problem.message)}
+            dead: Any = {**entry, **letters.build_failure_headers(self.about, problem.error, problem.message)}
             with self.streams.pipeline(transaction=True) as both:
                 both.xadd(self.about["place"], dead)
                 both.xack(topic, group, position)
@@ -138,10 +138,10 @@ def book(cursor: Any, data: dict[str, Any]) -> None:
 
 def deliver_orders(streams: redis.Redis) -> None:
     """Deliver an order every few seconds, a third of them in Belgium."""
-    about, chance = letters.told(), random.Random()  # noqa: S311 - made-up orders
+    about, chance = letters.load_config(), random.Random()  # noqa: S311 - made-up orders
     causes = [{"tenant": each} for each in ("netherlands", "netherlands", "belgium")]
     while True:
-        entry: Any = letters.order(chance.choice(causes), about, chance, datetime.now(UTC))
+        entry: Any = letters.build_order(chance.choice(causes), about, chance, datetime.now(UTC))
         streams.xadd(about["topic"], entry, maxlen=10_000)
         time.sleep(chance.uniform(0.5, 1.5) * ORDER_EVERY_S)
 

@@ -6,7 +6,7 @@ import tempfile
 from asyncio import WriteTransport
 from collections import Counter
 
-from registry.live.wire import Prepared
+from registry.live.wire import PreparedResponse
 
 MIN_SIZE = 16 * 1024
 MIN_READS = 16
@@ -31,7 +31,7 @@ class LargeResponses:
         while self._files:
             os.close(self._files.popitem()[1])
 
-    def send(self, ready: Prepared, transport: WriteTransport, socket: int) -> None:
+    def send(self, ready: PreparedResponse, transport: WriteTransport, socket: int) -> None:
         """Send the response. The transport gets what the socket doesn't take at once, and handles all errors."""
         file = self._files.get(ready.etag)
         size, sent = len(self._lead) + len(ready.whole), 0
@@ -45,7 +45,7 @@ class LargeResponses:
         if sent < size:
             transport.write((self._lead + ready.whole)[sent:])
 
-    def _count(self, ready: Prepared) -> None:
+    def _count(self, ready: PreparedResponse) -> None:
         self._reads[ready.etag] += 1
         if self._reads[ready.etag] == MIN_READS and len(self._files) < MAX_FILES:
             with contextlib.suppress(OSError), tempfile.TemporaryFile(dir=FOLDER, buffering=0) as file:

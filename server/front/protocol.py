@@ -12,7 +12,7 @@ from uvicorn.protocols.http.httptools_impl import STATUS_LINE, HttpToolsProtocol
 from api.etags import unchanged
 from api.live import access
 from registry.live.snapshot import Grant, Scope
-from registry.live.wire import Prepared, fields
+from registry.live.wire import PreparedResponse, encode_headers
 from server.front.large_responses import MIN_SIZE
 from server.front.shared_state import Desk, bookmark, retry
 
@@ -23,7 +23,7 @@ MAX_HEAD_LENGTH = 64 * 1024
 IDLE_SWEEPS = 15
 UNREAD = 64 * 1024
 """The most unread data, in bytes, before a follower is disconnected. It can resume after the last id it received."""
-STREAM_HEAD = fields(
+STREAM_HEAD = encode_headers(
     {
         "Content-Type": "text/event-stream",
         "Cache-Control": "no-store",
@@ -180,7 +180,7 @@ class SettingsProtocol(HttpToolsProtocol):
         if self.authorization is not None and method == b"GET" and keep_alive:
             grant = access.grant_of(desk.snapshot, self.authorization)
             if grant is not None and grant.scope is not None and grant.ends_at > desk.now:
-                ready = grant.scope.answers.get(self.url)
+                ready = grant.scope.responses.get(self.url)
                 if ready is not None:
                     self.reader = (grant, grant.scope)
                     self._say(ready, grant)
@@ -193,14 +193,14 @@ class SettingsProtocol(HttpToolsProtocol):
 
     def _answer_again(self, grant: Grant, scope: Scope) -> bool:
         """Answer a request with the same bytes as the previous one without parsing it, if its token is still valid."""
-        ready = scope.answers.get(self.url)
+        ready = scope.responses.get(self.url)
         if ready is None or grant.ends_at <= self.desk.now or self.flow.write_paused or self.transport.is_closing():
             return False
         self.idle_sweeps = 0
         self._say(ready, grant)
         return True
 
-    def _say(self, ready: Prepared, grant: Grant) -> None:
+    def _say(self, ready: PreparedResponse, grant: Grant) -> None:
         grant.was_used = True
         held, desk = self.held, self.desk
         if held is not None and (held == ready.etag or unchanged(held.decode("latin-1"), ready.etag.decode())):
@@ -242,7 +242,7 @@ class SettingsProtocol(HttpToolsProtocol):
         self,
         asked: SettingsRequest,
         scope: Scope,
-        ready: Prepared,
+        ready: PreparedResponse,
         wait: access.Wait | None,
         counter: int,
         *,
@@ -262,7 +262,7 @@ class SettingsProtocol(HttpToolsProtocol):
             self._send(ready, held=asked.held if is_news else b"*", asked=asked)
         return True
 
-    def _send(self, ready: Prepared, *, held: bytes | None, asked: SettingsRequest) -> None:
+    def _send(self, ready: PreparedResponse, *, held: bytes | None, asked: SettingsRequest) -> None:
         """Send the release, or a 304 response if the client already has it."""
         is_held = held is not None and (held == ready.etag or unchanged(held.decode("latin-1"), ready.etag.decode()))
         self.desk.counts["not_modified" if is_held else "sent"] += 1
@@ -337,9 +337,9 @@ class SettingsProtocol(HttpToolsProtocol):
             is_hopeless = self.desk.stale_seconds or self.asked_in_turn
             return self._refuse(asked, "not-ready", access.BEHIND) if is_hopeless else self._ask_anew(asked)
         # A number higher than any issued here dates from before a restored backup.
-        return self._follow(grant, scope, counter, scope.newer_than(seen if seen <= counter else 0))
+        return self._follow(grant, scope, counter, scope.list_newer_than(seen if seen <= counter else 0))
 
-    def _follow(self, grant: Grant, scope: Scope, counter: int, missed: list[Prepared]) -> bool:
+    def _follow(self, grant: Grant, scope: Scope, counter: int, missed: list[PreparedResponse]) -> bool:
         """Send each new release over this connection from now on."""
         wait = retry(self.desk.spread_s)
         news = (each.event for each in missed)
@@ -376,7 +376,7 @@ class SettingsProtocol(HttpToolsProtocol):
 
     def _refuse_head(self) -> None:
         phrase = HTTPStatus.REQUEST_HEADER_FIELDS_TOO_LARGE.phrase.encode()
-        told = fields({"Content-Type": "text/plain", "Content-Length": str(len(phrase)), "Connection": "close"})
+        told = encode_headers({"Content-Type": "text/plain", "Content-Length": str(len(phrase)), "Connection": "close"})
         if self._is_free():
             self.transport.write(STATUS_LINE[431] + told + b"\r\n" + phrase)
         self.transport.close()

@@ -11,9 +11,9 @@ from pathlib import Path
 from typing import Any
 
 from registry.live.feed import Feed
-from registry.live.hints import Hints
+from registry.live.hints import HintListener
 from registry.live.snapshot import Change, Scope, Snapshot
-from registry.live.wire import NOT_MODIFIED, OK, Prepared, chunk
+from registry.live.wire import NOT_MODIFIED, OK, PreparedResponse, encode_chunk
 from server.front.large_responses import LargeResponses
 
 log = logging.getLogger(__name__)
@@ -25,7 +25,7 @@ STARTS_WITHIN_S = 1.0
 """The maximum wait for the first response of the database. After that, the snapshot on disk is served."""
 AT_ONCE = 500
 """The number of followers that get a heartbeat before other tasks can run."""
-HEARTBEAT = chunk(b":\n\n")
+HEARTBEAT = encode_chunk(b":\n\n")
 MIN_RETRY_S = 0.5
 SPREAD_PER_FOLLOWER_S = 0.06
 MAX_SPREAD_S = 60.0
@@ -37,8 +37,8 @@ class Desk:
 
     def __init__(self, *, database_url: str, redis_url: str, folder: Path) -> None:
         self.snapshot = Snapshot()
-        self.feed = Feed(database_url, self._deliver, file=folder / "settings-snapshot", used=self._used)
-        self.hints = Hints(redis_url, self.feed.wake)
+        self.feed = Feed(database_url, self._deliver, file=folder / "settings-snapshot", get_used_tokens=self._used)
+        self.hints = HintListener(redis_url, self.feed.wake)
         self.loop: asyncio.AbstractEventLoop | None = None
         self.now = time.time()
         self.stale_seconds = 0
@@ -68,7 +68,7 @@ class Desk:
 
     async def start(self) -> None:
         """Load the snapshot of the previous process, and update it from the database if that is available."""
-        if found := self.feed.recall():
+        if found := self.feed.load_from_disk():
             self.snapshot.apply(found)
         self.loop = asyncio.get_running_loop()
         self.feed.start()
@@ -130,7 +130,7 @@ class Desk:
             self.renew()
         self._recheck()
 
-    def _wake(self, scope: Scope, ready: Prepared) -> None:
+    def _wake(self, scope: Scope, ready: PreparedResponse) -> None:
         for path in (ready.path, b"/api/v1/settings"):
             for answer in scope.waiting.pop(path, ()):
                 answer()
@@ -144,7 +144,7 @@ class Desk:
                 self.rechecks.append((turn, at, act))
 
     def _end_followers(self) -> None:
-        for grant in self.snapshot.ended(self.now):
+        for grant in self.snapshot.list_ended_grants(self.now):
             for follower in list(grant.followers):
                 follower.close()
 
@@ -185,8 +185,8 @@ def tell(scope: Scope, event: bytes) -> None:
 
 def retry(spread_s: float) -> bytes:
     """Return how long a follower waits before reconnecting, at random, since all lose their stream at once."""
-    return chunk(b"retry: %d\n\n" % (1_000 * (MIN_RETRY_S + random.uniform(0, spread_s))))  # noqa: S311
+    return encode_chunk(b"retry: %d\n\n" % (1_000 * (MIN_RETRY_S + random.uniform(0, spread_s))))  # noqa: S311
 
 
 def bookmark(number: int) -> bytes:
-    return chunk(b"event: bookmark\nid: %d\ndata: {}\n\n" % number)
+    return encode_chunk(b"event: bookmark\nid: %d\ndata: {}\n\n" % number)

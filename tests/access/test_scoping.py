@@ -34,7 +34,7 @@ def foreign(integration, ann):
 
 @contextmanager
 def request_of(person):
-    with scoping.Scope().applied():
+    with scoping.Scope().activate():
         scoping.admit(person)
         yield
 
@@ -47,14 +47,16 @@ def test_every_table_has_a_rule():
     """Give a new table a foreign key that leads to an integration, or a line in registry/scoping/tables.py."""
     ruled = tables.CONDITIONS | tables.QUERIES
     assert [
-        each for each in tables.limited_models() if not (each._meta.db_table in ruled or tables.condition_of(each))
+        each
+        for each in tables.list_limited_models()
+        if not (each._meta.db_table in ruled or tables.build_condition(each))
     ] == []
 
 
 def test_an_external_user_without_a_team_sees_only_the_platform_team_and_environments(approved, erik):
     erik.memberships.all().delete()
     with request_of(erik):
-        filled = {each.__name__ for each in tables.limited_models() if each._default_manager.first()}
+        filled = {each.__name__ for each in tables.list_limited_models() if each._default_manager.first()}
     assert filled == {"Team", "Membership", "SearchEntry", "SearchWord"}
 
 
@@ -105,19 +107,19 @@ def test_findings_keep_their_place_and_lose_the_details_of_foreign_integrations(
         for slug in ("orders-to-payments", "payroll")
     )
     stored = {"message": "payroll", "mend": "payroll", "others": [asdict(other.others[0])]}
-    assert scoping.redacted([own, other]) == [own, other]
+    assert scoping.redact([own, other]) == [own, other]
     with request_of(erik):
         hidden = Finding("chain-retries", Severity.WARNING, "contracts", findings.MESSAGE, findings.FIX)
-        assert scoping.redacted([own, other]) == [own, hidden]
-        assert scoping.redacted([replace(own, others=own.others * 8)]) == [hidden]
-        assert scoping.redacted_stored([stored]) == [{"message": findings.MESSAGE, "mend": findings.FIX, "others": []}]
+        assert scoping.redact([own, other]) == [own, hidden]
+        assert scoping.redact([replace(own, others=own.others * 8)]) == [hidden]
+        assert scoping.redact_stored([stored]) == [{"message": findings.MESSAGE, "mend": findings.FIX, "others": []}]
 
 
 def test_cached_results_are_kept_apart(erik, ann):
     with request_of(ann):
-        shared = scoping.cache_key("map")
+        shared = scoping.build_cache_key("map")
     with request_of(erik):
-        assert scoping.cache_key("map") != shared == "map"
+        assert scoping.build_cache_key("map") != shared == "map"
 
 
 def test_an_external_lead_gives_the_last_signature(review, sign, cora, client):

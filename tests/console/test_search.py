@@ -68,7 +68,7 @@ def test_a_request_id_leads_to_its_acts(approved: Integration, by_ann: Client) -
     assert "revision.started" not in text(by_ann.get(reverse("audit-log"), {"request": "another"}))
 
 
-@pytest.mark.parametrize("story", files.stories(), ids=lambda each: each.slug)
+@pytest.mark.parametrize("story", files.load_stories(), ids=lambda each: each.slug)
 def test_every_link_into_a_document_leads_somewhere(by_ann: Client, ann: Person, story: files.Story) -> None:
     made = integrations.create(name=story.name, slug=story.slug, document=story.steps[-1].document, by=ann)
     page = by_ann.get(reverse("integration", args=[story.slug])).content.decode()

@@ -50,7 +50,7 @@ def review(hands):
 def sign(hands):
     page = hands.page
     hands.use(page.locator(".row-link").first, keys=("j", "Enter"))
-    hands.write(page.get_by_label("Confirm with your password"), files.password(), keys=("s",))
+    hands.write(page.get_by_label("Confirm with your password"), files.load_password(), keys=("s",))
     hands.use(button(hands, "^Sign a"), keys=("Enter",))
     hands.see(page.locator(".seats .is-signed", has_text="Provider team lead"))
 

@@ -41,7 +41,7 @@ def submit(page: Page, note: str) -> None:
 def open_to_sign(page: Page, role: str) -> None:
     page.goto(f"{ADDRESS}/review/")
     panel = page.get_by_role("region", name=f"Your signature as {role}")
-    panel.get_by_label("Confirm with your password").fill(files.password())
+    panel.get_by_label("Confirm with your password").fill(files.load_password())
 
 
 def sign(page: Page, role: str) -> None:
@@ -120,7 +120,7 @@ def test_five_people_review_one_change_until_it_is_served(
     cora.goto(f"{ADDRESS}/review/")
     picture(cora, "five-people-4-carry-over")
     assert violations(cora) == []
-    cora.get_by_label("Confirm with your password").fill(files.password())
+    cora.get_by_label("Confirm with your password").fill(files.load_password())
     cora.get_by_role("button", name="Carry my signature over").click()
     expect(seat(cora, "consumer team lead")).to_contain_text("carried over")
     ivy.goto(f"{ADDRESS}/review/")

@@ -106,7 +106,7 @@ def sign(page: Page, role: str, picture: Callable[[Page, str], None]) -> None:
     page.goto(f"{ADDRESS}/review/")
     picture(page, f"sign-as-{role.replace('/', '-').replace(' ', '-')}")
     panel = page.get_by_role("region", name=f"Your signature as {role}")
-    panel.get_by_label("Confirm with your password").fill(files.password())
+    panel.get_by_label("Confirm with your password").fill(files.load_password())
     panel.get_by_role("button", name=re.compile("^Sign")).click()
     expect(page.locator(".seats .is-signed", has_text=re.compile(role, re.IGNORECASE))).to_be_visible()
 
@@ -184,7 +184,7 @@ def test_without_javascript_a_draft_is_edited_submitted_and_signed(visit: Callab
     page.get_by_label("Your password").fill("not my password")
     page.get_by_role("button", name=re.compile("^Sign")).click()
     expect(page.get_by_text("Not signed.")).to_be_visible()
-    page.get_by_label("Your password").fill(files.password())
+    page.get_by_label("Your password").fill(files.load_password())
     page.get_by_role("button", name=re.compile("^Sign")).click()
     expect(page.get_by_text("1 of 5", exact=True)).to_be_visible()
 

@@ -25,7 +25,7 @@ def test_three_keys_and_a_password_lead_from_the_inbox_to_a_signature_and_on(vis
     expect(page).to_have_url(re.compile("/review/"))
     expect(page.get_by_role("heading", name=first)).to_be_visible()
     press(page, "s")
-    page.keyboard.type(files.password())
+    page.keyboard.type(files.load_password())
     press(page, "Enter")
     expect(page.locator(".seats .is-signed", has_text="Provider team lead")).to_be_visible()
     expect(page.locator(".signed :focus")).to_be_visible()

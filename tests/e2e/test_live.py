@@ -10,7 +10,7 @@ import pytest
 from playwright.sync_api import Browser, Page, expect
 
 from registry.demo import files
-from registry.management.demo_live import report
+from registry.management.demo_live import report_instances
 from registry.models import Environment, Integration, Override, Person
 from registry.services.live import releases
 from tests.e2e.conftest import watched
@@ -41,7 +41,7 @@ def test_every_page_is_accessible_and_fits(
     visit: Callable[..., Page], flaws_of: Callable[..., dict[str, list[str]]]
 ) -> None:
     zoe, ops = visit("zoe"), visit("ops")
-    report(files.live())
+    report_instances(files.load_live_config())
     keys = {"running": Override.objects.running().get().pk, "over": Override.objects.to_review().get().pk}
     found: dict[str, list[str]] = {}
     for page, name, address in [(zoe, *each) for each in PAGES.items()] + [(ops, *each) for each in ON_CALL.items()]:
@@ -51,7 +51,7 @@ def test_every_page_is_accessible_and_fits(
 
 def test_the_board_turns_by_itself_and_waits_while_somebody_uses_it(visit: Callable[..., Page]) -> None:
     page = visit("zoe")
-    report(files.live())
+    report_instances(files.load_live_config())
     page.goto(LIVE)
     expect(page.locator("#board")).to_contain_text("1 up to date")
     payments = Integration.objects.select_related("in_force").get(slug="orders-to-payments")
@@ -96,7 +96,7 @@ def test_without_scripts_a_release_is_rolled_back(live_server: Any, browser: Bro
         page = context.new_page()
         page.goto(f"{live_server.url}/sign-in/")
         page.get_by_label("Username").fill("zoe")
-        page.get_by_label("Password").fill(files.password())
+        page.get_by_label("Password").fill(files.load_password())
         page.get_by_role("button", name="Sign in").click()
         page.goto(f"{live_server.url}{LIVE}")
         page.get_by_role("link", name="Refresh").click()

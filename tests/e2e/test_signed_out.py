@@ -25,7 +25,7 @@ def test_a_comment_outlives_its_session(visit):
     Session.objects.all().delete()
     page.locator("#say").get_by_role("button", name="Comment").click()
     sign_in_again(page, "not my password")
-    sign_in_again(page, files.password())
+    sign_in_again(page, files.load_password())
     expect(page.locator("#text")).to_have_value("Is 300 ms\nenough?")
     expect(page.locator("#say [name=value]")).to_have_value("450")
     page.locator("#say").get_by_role("button", name="Comment").click()

@@ -39,9 +39,9 @@ from registry.services.accounts import tokens
 from registry.services.audit import events
 from registry.services.live import board
 
-STORIES = files.stories()
+STORIES = files.load_stories()
 STEPS = [(story, step) for story in STORIES for step in story.steps]
-TOLD = files.catalog()
+TOLD = files.load_catalog()
 CATALOG = Catalog(
     systems=frozenset(each["slug"] for each in TOLD["systems"]),
     teams=frozenset(each["slug"] for each in TOLD["teams"]),
@@ -119,7 +119,7 @@ def test_the_demo_shows_every_type_criticality_protocol_and_state() -> None:
 
 
 def test_every_team_has_a_lead_and_every_person_is_somewhere() -> None:
-    people = {each.username for each in files.people()}
+    people = {each.username for each in files.load_people()}
     assert all(each["people"] for each in TOLD["teams"])
     assert {username for each in TOLD["teams"] for username in each["people"]} <= people
     assert {story.author for story in STORIES} <= people
@@ -130,7 +130,7 @@ def test_every_team_has_a_lead_and_every_person_is_somewhere() -> None:
 def test_changes_replace_values_and_add_items() -> None:
     document = {"contracts": [{"name": "api", "policy": {"retry": {"max_retries": 3}}}]}
     changes = {"contracts[api].policy.retry.max_retries": 2, "contracts[two]": {"name": "two"}, "sla.rto": "PT1H"}
-    assert files.amended(document, changes) == {
+    assert files.apply_changes(document, changes) == {
         "contracts": [{"name": "api", "policy": {"retry": {"max_retries": 2}}}, {"name": "two"}],
         "sla": {"rto": "PT1H"},
     }
@@ -157,7 +157,7 @@ def landscape() -> dict[str, Any]:
 
 def letters_lie_there() -> None:
     """Check that dead letters were collected for each cause in the demo's file."""
-    about = letters.told()
+    about = letters.load_config()
     groups = DeadLetterGroup.objects.order_by("-letters", "error_class").values_list("error_class", "letters")
     assert list(groups) == sorted(
         ((each["error"], each["letters"]) for each in about["causes"]), key=lambda each: (-each[1], each[0])
@@ -194,7 +194,7 @@ def test_loading_makes_the_landscape_and_loading_again_changes_nothing(db: None,
     assert tokens.find(lines[-2].split()[-1]) is not None
     full_strength = f"pbkdf2_sha256${PBKDF2PasswordHasher.iterations}$"
     assert {each.password.startswith(full_strength) for each in Person.objects.all()} == {True}
-    assert authenticate(username="ann", password=files.password()) is not None
+    assert authenticate(username="ann", password=files.load_password()) is not None
 
 
 def test_a_production_registry_is_not_filled_with_people_everybody_knows(db: None, settings: LazySettings) -> None:
@@ -208,12 +208,12 @@ def test_the_people_are_printed_in_columns() -> None:
     out = io.StringIO()
     call_command("demo_people", stdout=out)
     head, *rows = out.getvalue().splitlines()
-    assert len(rows) == len(files.people())
-    assert {row[head.index("password") :].startswith(f"{files.password()}  ") for row in rows} == {True}
+    assert len(rows) == len(files.load_people())
+    assert {row[head.index("password") :].startswith(f"{files.load_password()}  ") for row in rows} == {True}
 
 
 def test_a_story_is_not_changed_by_reading_it() -> None:
-    assert [dataclasses.asdict(each) for each in files.stories()] == [dataclasses.asdict(each) for each in STORIES]
+    assert [dataclasses.asdict(each) for each in files.load_stories()] == [dataclasses.asdict(each) for each in STORIES]
 
 
 def test_the_board_has_an_instance_in_each_state_and_something_to_do(db: None) -> None:

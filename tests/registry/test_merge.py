@@ -6,7 +6,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from registry.merge import Conflict, Merged, merge
+from registry.merge import Conflict, MergeResult, merge
 from registry.record import DesignRecord, documents
 from tests.strategies import records
 
@@ -121,7 +121,7 @@ def test_a_merge_takes_one_side_where_only_one_changed_and_asks_where_both_did(
 ) -> None:
     assert merge(base, mine, base).record == mine
     assert merge(base, base, theirs).record == theirs
-    assert merge(base, mine, mine) == Merged(mine)
+    assert merge(base, mine, mine) == MergeResult(mine)
     asked = merge(base, mine, theirs)
     again = merge(base, mine, theirs, take={each.path: "mine" for each in asked.conflicts})
     assert [each.path for each in again.conflicts] == [each.path for each in asked.conflicts]

@@ -26,8 +26,8 @@ from registry.importers.fitting import to_kebab_case, to_slug
     ],
 )
 def test_a_name_is_spelled_in_plain_letters_or_not_at_all(title: str, name: str) -> None:
-    assert names.slug(title) == suggested(title) == name
-    assert names.slug(unicodedata.normalize("NFD", title)) == name
+    assert names.slugify(title) == suggested(title) == name
+    assert names.slugify(unicodedata.normalize("NFD", title)) == name
 
 
 def test_files_and_forms_spell_alike() -> None:

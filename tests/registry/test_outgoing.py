@@ -46,7 +46,7 @@ def receiver() -> Iterator[str]:
     server.server_close()
 
 
-def sent(url: str, **options: Any) -> outgoing_http.Answer:
+def sent(url: str, **options: Any) -> outgoing_http.Response:
     return outgoing_http.post(url, b"{}", {"Content-Type": "application/json"}, **({"allowed": LOOPBACK} | options))
 
 
@@ -56,12 +56,12 @@ def test_the_answer_is_what_the_first_address_said(receiver: str, status: int) -
 
 
 def test_only_the_beginning_of_an_answer_is_read(receiver: str) -> None:
-    assert len(sent(f"{receiver}/large").body) == outgoing_http.MAX_ANSWER_SIZE
+    assert len(sent(f"{receiver}/large").body) == outgoing_http.MAX_RESPONSE_SIZE
 
 
 def test_who_does_not_answer_is_left(receiver: str, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(outgoing_http, "TIMEOUT_S", 0.2)
-    with pytest.raises(outgoing_http.Failed, match="ReadTimeout"):
+    with pytest.raises(outgoing_http.RequestError, match="ReadTimeout"):
         sent(f"{receiver}/slow")
 
 
@@ -69,14 +69,14 @@ def test_nobody_there_is_a_failure() -> None:
     with socket.socket() as free:
         free.bind(("127.0.0.1", 0))
         port = free.getsockname()[1]
-    with pytest.raises(outgoing_http.Failed, match="ConnectError"):
+    with pytest.raises(outgoing_http.RequestError, match="ConnectError"):
         sent(f"http://127.0.0.1:{port}/")
 
 
 @pytest.mark.parametrize("host", ["127.0.0.1", "localhost", "[::1]", "0.0.0.0", "2130706433", "0x7f.1"])
 def test_this_machine_is_not_reached(receiver: str, host: str) -> None:
     port = receiver.rpartition(":")[2]
-    with pytest.raises((outgoing_http.Refused, outgoing_http.Failed)) as refused:
+    with pytest.raises((outgoing_http.BlockedAddressError, outgoing_http.RequestError)) as refused:
         sent(f"http://{host}:{port}/200", allowed=())
     assert "200" not in str(refused.value) or "not a public address" in str(refused.value)
 
@@ -93,14 +93,14 @@ def test_a_name_that_points_inside_at_the_moment_of_connecting_is_refused(
         return [(socket.AF_INET, socket.SOCK_STREAM, 6, "", ("127.0.0.1", port))]
 
     monkeypatch.setattr(socket, "getaddrinfo", rebinding)
-    with pytest.raises(outgoing_http.Refused, match=r"rebind\.example is at 127\.0\.0\.1"):
+    with pytest.raises(outgoing_http.BlockedAddressError, match=r"rebind\.example is at 127\.0\.0\.1"):
         sent(f"http://rebind.example:{port}/200", allowed=())
     assert asked == ["rebind.example"]
 
 
 def test_one_inside_address_among_public_ones_is_enough_to_refuse(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(outgoing_http, "resolved", lambda host, port: ["93.184.216.34", "10.0.0.1"])
-    with pytest.raises(outgoing_http.Refused):
+    monkeypatch.setattr(outgoing_http, "resolve_host", lambda host, port: ["93.184.216.34", "10.0.0.1"])
+    with pytest.raises(outgoing_http.BlockedAddressError):
         sent("https://mixed.example/", allowed=())
 
 

@@ -34,11 +34,11 @@ def test_a_file_is_read_with_those_it_refers_to(file_host, page, raw):
 
 def test_public_hosts_have_their_own_addresses_for_raw_files():
     assert (
-        locate("https://github.com/a/b/blob/v1/x.yaml").url_of("y z")
+        locate("https://github.com/a/b/blob/v1/x.yaml").build_url("y z")
         == "https://raw.githubusercontent.com/a/b/v1/y%20z"
     )
     assert (
-        locate("https://bitbucket.org/a/b/src/v1/x").url_of("y")
+        locate("https://bitbucket.org/a/b/src/v1/x").build_url("y")
         == "https://api.bitbucket.org/2.0/repositories/a/b/src/v1/y"
     )
 

@@ -16,7 +16,7 @@ NEW = "5a" * 32
 
 def rotate(settings: Any) -> str:
     """Rotate the key as described in the operator's guide. Return the ID of the retired key."""
-    (old,) = signing.public_keys().items()
+    (old,) = signing.export_public_keys().items()
     settings.RETIRED_PUBLIC_KEYS = [old[1]]
     settings.SIGNING_KEY = NEW
     return old[0]
@@ -28,7 +28,7 @@ def test_after_a_change_of_keys_old_signatures_verify_and_new_ones_carry_the_new
     sign(review, "author", "consumer_lead", "provider_lead")
     old = rotate(settings)
     sign(review, "platform", "approver")
-    new = next(iter(signing.public_keys()))
+    new = next(iter(signing.export_public_keys()))
     assert new != old
     assert list(SignOff.objects.order_by("id").values_list("key_id", flat=True)) == [old, old, old, new, new]
     assert set(Release.objects.values_list("key_id", flat=True)) == {new}

@@ -9,7 +9,7 @@ from registry.record import documents
 from registry.record.findings import Severity
 from registry.rules import check
 from registry.rules.completeness import REQUIREMENTS
-from registry.skeletons import TEMPLATES, Template, completed, template
+from registry.skeletons import TEMPLATES, Template, apply_defaults, find_template
 from tests.registry.importers.corpus import own
 
 ABSENCES = {each.code for each in REQUIREMENTS}
@@ -28,8 +28,8 @@ COMMON = {
 
 def test_there_is_a_template_for_each_kind_of_integration() -> None:
     assert NAMES == ["rest", "grpc", "graphql", "events", "bidirectional", "websocket", "files", "complete"]
-    assert template("rest") is TEMPLATES[0]
-    assert template("nothing") is None
+    assert find_template("rest") is TEMPLATES[0]
+    assert find_template("nothing") is None
 
 
 @pytest.mark.parametrize("name", NAMES)
@@ -79,7 +79,7 @@ def test_usual_settings_fill_what_is_open_and_leave_what_is_stated() -> None:
         "ordering": [{"topic": "t", "guarantee": "strict"}],
         "consistency": {"model": "causal"},
     }
-    made = completed(stated, "b-to-a")
+    made = apply_defaults(stated, "b-to-a")
     assert made["topics"] == [
         stated["topics"][0] | {"dead_letter": "t.dlq"},
         stated["topics"][1] | {"retention": "P7D"},
@@ -100,29 +100,29 @@ def test_usual_settings_fill_what_is_open_and_leave_what_is_stated() -> None:
 
 def test_a_credential_that_cannot_be_fetched_anew_is_not_tried_again() -> None:
     call = {"name": "a", "protocol": "rest", "authentication": {"type": "api_key"}}
-    [contract] = completed({"overview": {"type": "synchronous"}, "contracts": [call]}, "a")["contracts"]
+    [contract] = apply_defaults({"overview": {"type": "synchronous"}, "contracts": [call]}, "a")["contracts"]
     assert {each["status"]: each["action"] for each in contract["errors"]}["401"] == "alert_and_stop"
 
 
 def test_an_error_table_that_was_begun_gets_only_the_row_that_the_limits_need() -> None:
     call = {"name": "a", "protocol": "rest", "errors": [{"status": "404", "action": "check_resource"}]}
-    [contract] = completed({"overview": {"type": "synchronous"}, "contracts": [call]}, "a")["contracts"]
+    [contract] = apply_defaults({"overview": {"type": "synchronous"}, "contracts": [call]}, "a")["contracts"]
     assert [each["status"] for each in contract["errors"]] == ["404", "429"]
 
 
 def test_a_record_full_of_topics_stays_within_what_a_record_holds() -> None:
     topics = [{"name": f"t{n}"} for n in range(150)]
-    made = completed({"overview": {"type": "asynchronous"}, "topics": topics}, "a")
+    made = apply_defaults({"overview": {"type": "asynchronous"}, "topics": topics}, "a")
     assert len(made["topics"]) == 200
 
 
 @pytest.mark.parametrize("name", ["orders.openapi.yaml", "van-positions.asyncapi3.yaml", "stock.proto", "filled.md"])
 def test_completing_what_was_imported_changes_nothing_the_second_time(name: str) -> None:
-    once = completed(read(own(name), name).document, "a")
-    assert completed(once, "a") == once
+    once = apply_defaults(read(own(name), name).document, "a")
+    assert apply_defaults(once, "a") == once
 
 
 def chosen(name: str) -> Template:
-    found = template(name)
+    found = find_template(name)
     assert found is not None
     return found

@@ -22,7 +22,7 @@ import redis
 from registry.dead_letters import collecting
 from registry.dead_letters.redrives import sending
 from registry.demo import letters as demo
-from registry.management.demo_letters import INTEGRATION, address
+from registry.management.demo_letters import INTEGRATION, build_url
 from registry.models import DeadLetter, DeadLetterSource, Environment, Integration, Person
 from registry.services.accounts import tokens
 from registry.services.authoring import integrations
@@ -30,7 +30,7 @@ from server.places import PROJECT
 from tests import landscape, letters
 from tests.registry.dead_letters.redrives import redriving
 
-ABOUT = demo.told()
+ABOUT = demo.load_config()
 MAX_SECONDS = 90
 """Allows for delays on a busy machine."""
 
@@ -43,7 +43,7 @@ def integration(transactional_db: None, catalog: landscape.Catalog, ann: Person)
 
 @pytest.fixture
 def streams() -> Iterator[redis.Redis]:
-    with redis.Redis.from_url(address()) as client:
+    with redis.Redis.from_url(build_url()) as client:
         client.delete(ABOUT["topic"], ABOUT["place"])
         client.xgroup_create(ABOUT["topic"], ABOUT["group"], id="$", mkstream=True)
         yield client
@@ -52,7 +52,7 @@ def streams() -> Iterator[redis.Redis]:
 
 @pytest.fixture
 def source(approved: Integration, oncall: Person) -> DeadLetterSource:
-    at = letters.broker(Environment.objects.get(slug="production"), slug=ABOUT["broker"], url=address())
+    at = letters.broker(Environment.objects.get(slug="production"), slug=ABOUT["broker"], url=build_url())
     more = {"topic": ABOUT["topic"], "place": ABOUT["place"], "returns_within_seconds": 1}
     return letters.source(approved, at, by=oncall, **more)
 
@@ -62,7 +62,7 @@ def running(registry_url: str, token: str, kept: Path) -> Iterator[str]:
     """Run the service and yield the URL of its page. At the end it is killed, as if its machine had failed."""
     with socket.create_server(("127.0.0.1", 0)) as taken:
         port = taken.getsockname()[1]
-    command = [sys.executable, "-m", "server.demo_clients.loyalty", str(port), address(), str(kept), registry_url]
+    command = [sys.executable, "-m", "server.demo_clients.loyalty", str(port), build_url(), str(kept), registry_url]
     path = f"{PROJECT / 'sdk' / 'python' / 'src'}{os.pathsep}{PROJECT}"
     environment = os.environ | {"PYTHONPATH": path, "REGISTRY_TOKEN": token}
     with subprocess.Popen(command, cwd=PROJECT, env=environment, stdout=subprocess.DEVNULL) as process:
@@ -92,7 +92,7 @@ def test_what_dies_is_mended_sent_again_and_reported_done(
     production = Environment.objects.get(slug="production")
     system = catalog.systems["payment-service"]
     _, token = tokens.issue_service(name="demo", system=system, environment=production, by=ada)
-    belgian: Any = demo.order({"tenant": "belgium"}, ABOUT, Random(1), datetime.now(UTC))
+    belgian: Any = demo.build_order({"tenant": "belgium"}, ABOUT, Random(1), datetime.now(UTC))
     streams.xadd(topic, belgian)
     # Simulate a consumer that was killed while it held the event.
     assert streams.xreadgroup(group, "loyalty-1", {topic: ">"})

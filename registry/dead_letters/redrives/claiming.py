@@ -19,7 +19,7 @@ from registry.dead_letters.redrives.leases import Lease, renew
 from registry.dead_letters.redrives.waves import BATCH, count_left_in_wave, select_uncertain_items, select_waiting_items
 from registry.errors import Conflict
 from registry.models import DeadLetter, RedriveAttempt, RedriveItem, RedriveJob
-from registry.sealing import Seal
+from registry.sealing import SourceCipher
 
 WINDOW = 200
 MAX_CATCH_UP = timedelta(seconds=5)
@@ -230,7 +230,7 @@ def _decrypt_items(job: RedriveJob, items: Iterable[RedriveItem]) -> list[tuple[
     destination, are reopened instead.
     """
     contents = []
-    cipher = Seal(job.source.sealed_key)
+    cipher = SourceCipher(job.source.sealed_key)
     for item in items:
         item.letter.source = job.source
         try:
@@ -240,7 +240,7 @@ def _decrypt_items(job: RedriveJob, items: Iterable[RedriveItem]) -> list[tuple[
     return contents
 
 
-def _decrypt_content(item: RedriveItem, cipher: Seal) -> Content:
+def _decrypt_content(item: RedriveItem, cipher: SourceCipher) -> Content:
     """Raises Conflict if the message must not be sent."""
     source, original = item.letter.source, payloads.decrypt(item.letter, cipher=cipher)
     origin = messages.find_origin(source, original)

@@ -35,7 +35,7 @@ from registry.dead_letters.redrives.waves import (
     stop,
     was_read,
 )
-from registry.errors import kind_and_place
+from registry.errors import locate_error
 from registry.models import RedriveItem, RedriveJob
 from registry.services.text import truncate
 
@@ -77,7 +77,7 @@ def _advance_safely(job_pk: int) -> int:
     try:
         return advance(job_pk)
     except Exception as error:
-        kind, location = kind_and_place(error)
+        kind, location = locate_error(error)
         log.error("%s in redrive %s, at %s", kind, job_pk, location)
         postpone_without_lease(job_pk, f"{kind} while sending. See the worker's log.")
         return 0

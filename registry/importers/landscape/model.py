@@ -28,7 +28,7 @@ class Place(NamedTuple):
 
 def normalize_name(name: str) -> str:
     """Return what all spellings of a name have in common: Web Shop, web-shop and WebShop are the same."""
-    return re.sub(r"[\W_]", "", (names.spelled(name) or name).casefold())
+    return re.sub(r"[\W_]", "", (names.transliterate(name) or name).casefold())
 
 
 def to_title(value: Any) -> str:
@@ -36,7 +36,7 @@ def to_title(value: Any) -> str:
 
 
 def require_slug(name: str, place: Place) -> str:
-    slug = name if is_slug(name) else names.slug(name)
+    slug = name if is_slug(name) else names.slugify(name)
     if not slug:
         refuse(
             f"{place.position}: no short name can be made from “{name[:80]}”",

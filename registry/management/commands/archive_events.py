@@ -6,7 +6,7 @@ from typing import Any
 from django.core.management.base import BaseCommand, CommandParser
 
 from registry.management.ages import add_age
-from registry.management.refusals import explained
+from registry.management.refusals import explain_errors
 from registry.quantities.plurals import format_count
 from registry.services.operations import audit_archives
 
@@ -16,11 +16,11 @@ class Command(BaseCommand):
 
     def add_arguments(self, parser: CommandParser) -> None:
         parser.add_argument("folder", type=Path, help="a folder that doesn't exist yet")
-        add_age(parser, least=0)
+        add_age(parser, min_days=0)
 
     def handle(self, *args: Any, **options: Any) -> None:
         folder = options["folder"]
-        with explained():
+        with explain_errors():
             count = audit_archives.archive(folder, before=options["before"])
         archived = format_count(count, "event is", "events are")
         self.stdout.write(f"{archived} now only in {folder}." if count else "No event is that old.")

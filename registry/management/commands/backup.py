@@ -5,7 +5,7 @@ from typing import Any
 
 from django.core.management.base import BaseCommand, CommandParser
 
-from registry.management.refusals import explained
+from registry.management.refusals import explain_errors
 from registry.services.operations import backups
 
 
@@ -16,6 +16,6 @@ class Command(BaseCommand):
         parser.add_argument("folder", type=Path, help="a folder that doesn't exist yet")
 
     def handle(self, *args: Any, **options: Any) -> None:
-        with explained():
+        with explain_errors():
             rows = sum(backups.write(options["folder"])["rows"].values())
         self.stdout.write(f"{rows:,} rows are in {options['folder']}. Keep SECRET_KEY and SIGNING_KEY separately.")

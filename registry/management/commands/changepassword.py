@@ -15,6 +15,6 @@ class Command(changepassword.Command):
 
     @transaction.atomic
     def handle(self, *args: Any, **options: Any) -> str | None:
-        result = super().handle(*args, **options)
+        message = super().handle(*args, **options)
         passwords.record_password_set(Person.objects.get(username=options["username"] or getpass.getuser()), by=None)
-        return result
+        return message

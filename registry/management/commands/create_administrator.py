@@ -21,8 +21,10 @@ class Command(BaseCommand):
         username = options["username"]
         try:
             url = people.create_administrator(username=username, name=options["name"], email=options["email"])
-        except Invalid as refused:
-            raise CommandError(f"{refused.message}. {refused.fix}".strip()) from None
-        what = "this link" if settings.PUBLIC_URL else "this path of the registry"
-        self.stdout.write(f"{username} is an administrator. Open {what} within {links.INVITATION.lifetime.days} days:")
+        except Invalid as error:
+            raise CommandError(f"{error.message}. {error.fix}".strip()) from None
+        link_label = "this link" if settings.PUBLIC_URL else "this path of the registry"
+        self.stdout.write(
+            f"{username} is an administrator. Open {link_label} within {links.INVITATION.lifetime.days} days:"
+        )
         self.stdout.write(url)

@@ -6,15 +6,15 @@ from django.core.management.base import BaseCommand, CommandParser
 
 from registry.dead_letters import deleting
 from registry.management.ages import add_age
-from registry.management.refusals import explained
+from registry.management.refusals import explain_errors
 
 
 class Command(BaseCommand):
     help = "Deletes closed dead letters without payloads, and their redrives. Run it as the owner of the tables."
 
     def add_arguments(self, parser: CommandParser) -> None:
-        add_age(parser, least=30)
+        add_age(parser, min_days=30)
 
     def handle(self, *args: Any, **options: Any) -> None:
-        with explained():
+        with explain_errors():
             self.stdout.write(f"{deleting.delete_closed(before=options['before']):,} messages deleted.")

@@ -8,10 +8,10 @@ from django.core.management.base import BaseCommand, CommandError, CommandParser
 from django.db import ProgrammingError, connection, transaction
 from psycopg import errors, sql
 
-from registry.management.refusals import explained
+from registry.management.refusals import explain_errors
 
-EVERYTHING = ("SELECT", "INSERT", "UPDATE", "DELETE")
-LESS: dict[str, tuple[str, ...]] = {
+DEFAULT_RIGHTS = ("SELECT", "INSERT", "UPDATE", "DELETE")
+RESTRICTED_RIGHTS: dict[str, tuple[str, ...]] = {
     "registry_event": ("SELECT", "INSERT"),
     "registry_chaincheckpoint": ("SELECT",),
     "registry_chainhead": ("SELECT",),
@@ -48,24 +48,24 @@ class Command(BaseCommand):
         parser.add_argument("--role", default="", help="the role's name, instead of the one APP_DATABASE_URL names")
 
     def handle(self, *args: Any, **options: Any) -> None:
-        role, password = _asked(options["role"])
+        role, password = _get_credentials(options["role"])
         with connection.cursor() as cursor:
             cursor.execute("SELECT current_user")
             if cursor.fetchone() == (role,):
                 raise CommandError(f"{role} owns the tables. Run this as their owner, for another role.")
         fix = f"The owner of the tables needs CREATEROLE, or create {role} yourself and run this as the owner."
-        with explained(fix), transaction.atomic():
-            self._make(role, password)
+        with explain_errors(fix), transaction.atomic():
+            self._create_role(role, password)
             self._grant(role)
         self.stdout.write(f"{role} may do what the registry does, and nothing more.")
 
-    def _make(self, role: str, password: str) -> None:
+    def _create_role(self, role: str, password: str) -> None:
         with connection.cursor() as cursor:
             cursor.execute("SELECT rolsuper OR rolbypassrls FROM pg_roles WHERE rolname = %s", [role])
-            found = cursor.fetchone()
-            if found and found[0]:
+            row = cursor.fetchone()
+            if row and row[0]:
                 raise CommandError(f"{role} is a superuser: nothing could be kept from it. Name another role.")
-            if not found:
+            if not row:
                 cursor.execute(sql.SQL("CREATE ROLE {} LOGIN").format(sql.Identifier(role)))
             if password:
                 self._set_password(role, password)
@@ -74,8 +74,8 @@ class Command(BaseCommand):
         try:
             with transaction.atomic(), connection.cursor() as cursor:
                 cursor.execute(sql.SQL("ALTER ROLE {} PASSWORD {}").format(sql.Identifier(role), sql.Literal(password)))
-        except ProgrammingError as problem:
-            if not isinstance(problem.__cause__, errors.InsufficientPrivilege):
+        except ProgrammingError as error:
+            if not isinstance(error.__cause__, errors.InsufficientPrivilege):
                 raise
             self.stdout.write(f"{role} keeps its password, because another role manages it.")
 
@@ -91,13 +91,13 @@ class Command(BaseCommand):
                 " UNION SELECT viewname FROM pg_views WHERE schemaname = 'public' ORDER BY 1"
             )
             for (table,) in cursor.fetchall():
-                rights = sql.SQL(", ").join(map(sql.SQL, LESS.get(table, EVERYTHING)))
-                place = sql.Identifier("public", table)
-                cursor.execute(sql.SQL("REVOKE ALL ON {} FROM {}").format(place, name))
-                cursor.execute(sql.SQL("GRANT {} ON {} TO {}").format(rights, place, name))
+                rights = sql.SQL(", ").join(map(sql.SQL, RESTRICTED_RIGHTS.get(table, DEFAULT_RIGHTS)))
+                table_name = sql.Identifier("public", table)
+                cursor.execute(sql.SQL("REVOKE ALL ON {} FROM {}").format(table_name, name))
+                cursor.execute(sql.SQL("GRANT {} ON {} TO {}").format(rights, table_name, name))
 
 
-def _asked(role: str) -> tuple[str, str]:
+def _get_credentials(role: str) -> tuple[str, str]:
     """Return the role's name and password, from the command line or from APP_DATABASE_URL."""
     if role:
         return role, ""

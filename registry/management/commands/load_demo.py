@@ -14,15 +14,15 @@ from django.db import transaction
 
 from registry.demo import files
 from registry.demo.files import Step, Story
-from registry.management.demo_letters import lie_down
-from registry.management.demo_live import go_live
+from registry.management.demo_letters import load_dead_letters
+from registry.management.demo_live import load_live_state
 from registry.models import Environment, Integration, Person, System, Team
 from registry.services.accounts import tokens
 from registry.services.authoring import integrations, labels, lifecycle, lists, revisions, surveys
 from registry.services.catalogue import entries
 from registry.services.review import reviews, submitting
 
-ONCE = "Instances reported once, just now. No one runs them, so after 90 seconds they count as silent."
+REPORTED_ONCE_NOTE = "Instances reported once, just now. No one runs them, so after 90 seconds they count as silent."
 
 
 class Command(BaseCommand):
@@ -41,12 +41,14 @@ class Command(BaseCommand):
         if options["if_empty"] and Integration.objects.exists():
             self.stdout.write("There are integrations already; nothing was loaded.")
             return
-        begun = time.monotonic()
-        with quick_passwords():
-            loaded = self.load()
+        started_at = time.monotonic()
+        with use_fast_password_hash():
+            loaded_count = self.load()
         surveys.run()
         self.stdout.write(
-            f"Loaded {loaded} integrations in {time.monotonic() - begun:.1f} s." if loaded else "All there."
+            f"Loaded {loaded_count} integrations in {time.monotonic() - started_at:.1f} s."
+            if loaded_count
+            else "All there."
         )
 
     def load(self) -> int:
@@ -54,91 +56,95 @@ class Command(BaseCommand):
         if not Team.objects.filter(slug="checkout").exists():
             load_catalog(people)
             self.stdout.write(f"People, teams, systems and environments: {len(people)} people")
-        there = set(Integration.objects.values_list("slug", flat=True))
-        missing = [each for each in files.stories() if each.slug not in there]
+        existing_slugs = set(Integration.objects.values_list("slug", flat=True))
+        missing = [story for story in files.load_stories() if story.slug not in existing_slugs]
         for story in missing:
-            integration = tell(story, people)
+            integration = load_story(story, people)
             newest = integration.current
             assert newest
             self.stdout.write(f"{integration.name}: {newest.version} {newest.get_state_display().lower()}")
-        if not there:
-            go_live(people)
-            self.stdout.write(ONCE)
-            lie_down(people, self.stdout.write)
+        if not existing_slugs:
+            load_live_state(people)
+            self.stdout.write(REPORTED_ONCE_NOTE)
+            load_dead_letters(people, self.stdout.write)
             self.issue_tokens(people["ivy"])
         return len(missing)
 
     def issue_tokens(self, by: Person) -> None:
         production = Environment.objects.get(slug="production")
         self.stdout.write("Tokens for production, shown only now (Account issues others):")
-        for system in System.objects.filter(slug__in=files.catalog()["tokens"]):
-            _, plain = tokens.issue_service(name=f"{system.name}, demo", system=system, environment=production, by=by)
-            self.stdout.write(f"  {system.slug}  {plain}")
+        for system in System.objects.filter(slug__in=files.load_catalog()["tokens"]):
+            _, plaintext = tokens.issue_service(
+                name=f"{system.name}, demo", system=system, environment=production, by=by
+            )
+            self.stdout.write(f"  {system.slug}  {plaintext}")
 
 
 @contextmanager
-def quick_passwords() -> Iterator[None]:
+def use_fast_password_hash() -> Iterator[None]:
     """Use a fast password hash while the demo is loaded. About fifty signatures each check a password, which would take
     a minute with the full hash.
 
     Afterwards, all users have full hashes again.
     """
-    full = PBKDF2PasswordHasher.iterations
-    known = Person.objects.filter(username__in=[each.username for each in files.people()])
-    kept = dict(known.values_list("pk", "password"))
+    iterations = PBKDF2PasswordHasher.iterations
+    demo_people = Person.objects.filter(username__in=[person.username for person in files.load_people()])
+    old_passwords = dict(demo_people.values_list("pk", "password"))
     PBKDF2PasswordHasher.iterations = 1
     try:
         yield
     finally:
-        PBKDF2PasswordHasher.iterations = full
-        for key, password in kept.items():
+        PBKDF2PasswordHasher.iterations = iterations
+        for key, password in old_passwords.items():
             Person.objects.filter(pk=key).update(password=password)
         # Use the same hash for all users, because hashing is slow and this is only a demo.
-        known.exclude(pk__in=kept).update(password=make_password(files.password()))
+        demo_people.exclude(pk__in=old_passwords).update(password=make_password(files.load_password()))
 
 
 @transaction.atomic
 def load_people() -> dict[str, Person]:
     """Return all users by username. Creates the missing ones, and leaves existing ones unchanged."""
-    password = make_password(files.password())
-    for each in files.people():
-        first, _, last = each.name.partition(" ")
-        person, made = Person.objects.get_or_create(
-            username=each.username,
+    password = make_password(files.load_password())
+    for demo_person in files.load_people():
+        first, _, last = demo_person.name.partition(" ")
+        person, is_new = Person.objects.get_or_create(
+            username=demo_person.username,
             defaults={
                 "first_name": first,
                 "last_name": last,
-                "email": f"{each.username}@groenmarkt.example",
+                "email": f"{demo_person.username}@groenmarkt.example",
                 "password": password,
-                "is_staff": each.staff,
-                "is_superuser": each.staff,
-                "is_external": each.external,
+                "is_staff": demo_person.staff,
+                "is_superuser": demo_person.staff,
+                "is_external": demo_person.external,
             },
         )
-        if made:
-            person.groups.set(Group.objects.filter(name__in=each.groups))
-    return {each.username: each for each in Person.objects.all()}
+        if is_new:
+            person.groups.set(Group.objects.filter(name__in=demo_person.groups))
+    return {person.username: person for person in Person.objects.all()}
 
 
 @transaction.atomic
 def load_catalog(people: dict[str, Person]) -> None:
-    told, by = files.catalog(), people["ivy"]
-    for each in told["teams"]:
-        lead, *members = (people[username] for username in each.pop("people"))
-        entries.save_team(**each, leads=[lead], members=members, by=by)
-    teams = {each.slug: each for each in Team.objects.all()}
-    for each in told["systems"]:
-        entries.save_system(**each | {"team": teams[each["team"]]}, by=by)
-    places: dict[str, Environment] = {}
-    for position, each in enumerate(told["environments"]):
-        source = places.get(each.pop("promoted_from", ""))
-        places[each["slug"]] = entries.save_environment(**each, promoted_from=source, position=position, by=by)
-    for each in told["views"]:
-        lists.save(**each, is_shared=True, by=people["ann"])
+    catalog, by = files.load_catalog(), people["ivy"]
+    for team_data in catalog["teams"]:
+        lead, *members = (people[username] for username in team_data.pop("people"))
+        entries.save_team(**team_data, leads=[lead], members=members, by=by)
+    teams = {team.slug: team for team in Team.objects.all()}
+    for system_data in catalog["systems"]:
+        entries.save_system(**system_data | {"team": teams[system_data["team"]]}, by=by)
+    environments: dict[str, Environment] = {}
+    for position, environment_data in enumerate(catalog["environments"]):
+        source = environments.get(environment_data.pop("promoted_from", ""))
+        environments[environment_data["slug"]] = entries.save_environment(
+            **environment_data, promoted_from=source, position=position, by=by
+        )
+    for view_data in catalog["views"]:
+        lists.save(**view_data, is_shared=True, by=people["ann"])
 
 
 @transaction.atomic
-def tell(story: Story, people: dict[str, Person]) -> Integration:
+def load_story(story: Story, people: dict[str, Person]) -> Integration:
     """Create an integration with all its versions, up to the state it has in the demo."""
     by = people[story.author]
     first, *later = story.steps
@@ -174,9 +180,9 @@ def advance(integration: Integration, story: Story, step: Step, people: dict[str
         change_note=step.note,
         justifications=step.justifications,
     )
-    for role, username in files.signers(story, step).items():
+    for role, username in files.choose_signers(story, step).items():
         if step.reach == "approved" or role in step.signed:
             reviews.sign(
-                review, role=role, by=people[username], password=files.password(), seen_hash=review.content_hash
+                review, role=role, by=people[username], password=files.load_password(), seen_hash=review.content_hash
             )
     integration.refresh_from_db()

@@ -27,12 +27,12 @@ class Command(BaseCommand):
             raise CommandError(f"No active user is called {options['by']}.")
         try:
             with transaction.atomic():
-                made = releases.raise_epoch(by=by, at=timezone.now())
+                new_releases = releases.raise_epoch(by=by, at=timezone.now())
                 letters, redrives = recovery.recover_after_restore(by=by)
-        except DomainError as refused:
-            raise CommandError(str(refused)) from None
+        except DomainError as error:
+            raise CommandError(str(error)) from None
         self.stdout.write(
-            f"{format_count(len(made), 'release')} made again; services and the front take them from here."
+            f"{format_count(len(new_releases), 'release')} made again; services and the front take them from here."
         )
         if redrives:
             self.stdout.write(

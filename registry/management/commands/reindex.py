@@ -18,28 +18,30 @@ class Command(BaseCommand):
         parser.add_argument("slugs", nargs="*", help="only these integrations")
 
     def handle(self, *args: Any, **options: Any) -> None:
-        begun = time.monotonic()
-        found = Integration.objects.filter(current__isnull=False).order_by("pk")
+        started_at = time.monotonic()
+        integrations = Integration.objects.filter(current__isnull=False).order_by("pk")
         if options["slugs"]:
-            found = found.filter(slug__in=options["slugs"])
+            integrations = integrations.filter(slug__in=options["slugs"])
         else:
-            self.catalog()
-        keys = list(found.values_list("pk", flat=True))
-        for done, key in enumerate(keys, start=1):
+            self.reindex_catalog()
+        keys = list(integrations.values_list("pk", flat=True))
+        for count, key in enumerate(keys, start=1):
             search_entries.renew(key)
-            if done % 500 == 0:
-                self.stdout.write(f"{done:,} of {len(keys):,} integrations, {time.monotonic() - begun:.0f} s")
-        found_in = f"{SearchEntry.objects.count():,} entries, {SearchWord.objects.count():,} words"
-        self.stdout.write(f"{format_count(len(keys), 'integration')}: {found_in}. {time.monotonic() - begun:.0f} s")
+            if count % 500 == 0:
+                self.stdout.write(f"{count:,} of {len(keys):,} integrations, {time.monotonic() - started_at:.0f} s")
+        index_size = f"{SearchEntry.objects.count():,} entries, {SearchWord.objects.count():,} words"
+        self.stdout.write(
+            f"{format_count(len(keys), 'integration')}: {index_size}. {time.monotonic() - started_at:.0f} s"
+        )
 
-    def catalog(self) -> None:
+    def reindex_catalog(self) -> None:
         """Update the entries of the catalog, and delete those of deleted rows."""
-        found = [
+        rows = [
             *map(search_entries.build_system_row, System.objects.select_related("team")),
             *map(search_entries.build_team_row, Team.objects.all()),
             *map(search_entries.build_environment_row, Environment.objects.all()),
         ]
-        for row in found:
+        for row in rows:
             search_entries.save_catalog_row(row)
-        kept = [each.pointer for each in found]
-        SearchEntry.objects.filter(integration__isnull=True).exclude(pointer__in=kept).delete()
+        pointers = [row.pointer for row in rows]
+        SearchEntry.objects.filter(integration__isnull=True).exclude(pointer__in=pointers).delete()

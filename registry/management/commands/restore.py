@@ -6,7 +6,7 @@ from typing import Any
 from django.core.management import call_command
 from django.core.management.base import BaseCommand, CommandError, CommandParser
 
-from registry.management.refusals import explained
+from registry.management.refusals import explain_errors
 from registry.services.operations import backups
 
 
@@ -20,7 +20,7 @@ class Command(BaseCommand):
         purpose.add_argument("--drill", action="store_true", help="only test the backup")
 
     def handle(self, *args: Any, **options: Any) -> None:
-        with explained():
+        with explain_errors():
             manifest = backups.restore(options["folder"])
         self.stdout.write(f"{sum(manifest['rows'].values()):,} rows of {manifest['made_at'][:19]} UTC are restored.")
         for command in (("upgrade_database", "--verbosity=0"), ("verify_trail",), ("verify", "--all")):
@@ -29,5 +29,5 @@ class Command(BaseCommand):
             return
         try:
             call_command("raise_epoch", by=options["by"], stdout=self.stdout)
-        except CommandError as refused:
-            raise CommandError(f"{refused} The data is restored. Before you start, run raise_epoch.") from None
+        except CommandError as error:
+            raise CommandError(f"{error} The data is restored. Before you start, run raise_epoch.") from None

@@ -20,7 +20,7 @@ class Command(BaseCommand):
     help = "Runs migrate, giving way to running requests, and then grant_app_role if APP_DATABASE_URL is set."
 
     def handle(self, *args: Any, **options: Any) -> None:
-        with connection.execute_wrapper(_keeping_default), connection.cursor() as cursor:
+        with connection.execute_wrapper(_skip_drop_default), connection.cursor() as cursor:
             cursor.execute("SELECT set_config('lock_timeout', %s, false)", [migration_locks.TIMEOUT])
             try:
                 self._migrate(options["verbosity"])
@@ -36,14 +36,14 @@ class Command(BaseCommand):
                 with connection.execute_wrapper(locks):
                     call_command("migrate", interactive=False, verbosity=verbosity)
                 return
-            except OperationalError as problem:
-                if not migration_locks.is_busy(problem):
+            except OperationalError as error:
+                if not migration_locks.is_busy(error):
                     raise
-                locks.prepare_retry(problem)
+                locks.prepare_retry(error)
             self.stdout.write(" a table is in use; trying again.")
             time.sleep(PAUSE_S)
         raise CommandError("A long transaction, such as a backup, is using a table. Run this again when it has ended.")
 
 
-def _keeping_default(execute: Callable[..., Any], statement: Any, *rest: Any) -> Any:
+def _skip_drop_default(execute: Callable[..., Any], statement: Any, *rest: Any) -> Any:
     return None if statement == DROPS_DEFAULT else execute(statement, *rest)

@@ -20,52 +20,54 @@ class Command(BaseCommand):
 
     def handle(self, *args: Any, **options: Any) -> None:
         if options["all"]:
-            self._all()
+            self._verify_all()
             return
         digest = verification.extract_hash(options["hash"])
         if not digest:
             raise CommandError("Give a hash of 64 hex digits, an ETag, or --all.")
-        found = verification.verify(digest)
-        if not found.is_known:
+        outcome = verification.verify(digest)
+        if not outcome.is_known:
             raise CommandError(f"Nothing found for {digest}.")
-        self._tell(found)
-        if not found.is_genuine:
+        self._print_verification(outcome)
+        if not outcome.is_genuine:
             raise CommandError("Some content differs from what was signed.")
         self.stdout.write("Unchanged since it was signed.")
 
-    def _tell(self, found: Verification) -> None:
-        self.stdout.write(f"Record {found.content_hash}")
-        for each in found.reviews:
-            review = each.review
-            what = f"{review.integration.slug} {review.revision.version}, round {review.round}"
-            self.stdout.write(f"{what}: {review.get_state_display()}")
-            self._checks(each.checks)
-            for signed in each.sign_offs:
-                sign_off = signed.sign_off
+    def _print_verification(self, outcome: Verification) -> None:
+        self.stdout.write(f"Record {outcome.content_hash}")
+        for verified_review in outcome.reviews:
+            review = verified_review.review
+            title = f"{review.integration.slug} {review.revision.version}, round {review.round}"
+            self.stdout.write(f"{title}: {review.get_state_display()}")
+            self._print_checks(verified_review.checks)
+            for verified_sign_off in verified_review.sign_offs:
+                sign_off = verified_sign_off.sign_off
                 carried = ", carried over from an earlier round" if sign_off.carried_signature else ""
                 void = "" if sign_off.voided_at is None else f", void: {sign_off.void_reason}"
                 who = f"{sign_off.get_role_display()}: {sign_off.full_name}"
                 at = f"{sign_off.signed_at:%Y-%m-%d %H:%M} UTC"
                 self.stdout.write(f"  {who}, {at}{carried}{void}\n    “{sign_off.meaning}”")
-                self._checks(signed.checks)
-        for made in found.releases:
-            now = ", in force" if made.is_in_force else ""
-            self.stdout.write(f"Release {made.release.number} in {made.release.environment.slug}{now}")
-            self._checks(made.checks)
+                self._print_checks(verified_sign_off.checks)
+        for verified_release in outcome.releases:
+            suffix = ", in force" if verified_release.is_in_force else ""
+            self.stdout.write(
+                f"Release {verified_release.release.number} in {verified_release.release.environment.slug}{suffix}"
+            )
+            self._print_checks(verified_release.checks)
 
-    def _checks(self, checks: Iterable[Check]) -> None:
-        for each in checks:
-            self.stdout.write(f"    {'ok   ' if each.holds else 'WRONG'} {each.text}")
+    def _print_checks(self, checks: Iterable[Check]) -> None:
+        for check in checks:
+            self.stdout.write(f"    {'ok   ' if check.holds else 'WRONG'} {check.text}")
 
-    def _all(self) -> None:
+    def _verify_all(self) -> None:
         hashes = set(Review.objects.values_list("content_hash", flat=True))
         hashes |= set(Release.objects.values_list("content_hash", flat=True))
-        wrong = [digest for digest in sorted(hashes) if not verification.verify(digest).is_genuine]
-        for digest in wrong:
+        bad_hashes = [digest for digest in sorted(hashes) if not verification.verify(digest).is_genuine]
+        for digest in bad_hashes:
             self.stderr.write(f"{digest} differs from what was signed")
         versions = format_count(len(hashes), "version")
-        if wrong:
+        if bad_hashes:
             raise CommandError(
-                f"{len(wrong)} of {versions} {'differs' if len(wrong) == 1 else 'differ'} from what was signed."
+                f"{len(bad_hashes)} of {versions} {'differs' if len(bad_hashes) == 1 else 'differ'} from what was signed."
             )
         self.stdout.write(f"{versions}, all unchanged since they were signed.")

@@ -5,7 +5,7 @@ from typing import Any
 
 from django.core.management.base import BaseCommand, CommandError, CommandParser
 
-from registry.management.refusals import explained
+from registry.management.refusals import explain_errors
 from registry.quantities.plurals import format_count
 from registry.services.audit import events
 from registry.services.operations import audit_archives
@@ -19,20 +19,22 @@ class Command(BaseCommand):
         parser.add_argument("--archives", nargs="+", type=Path, metavar="FOLDER", help="all folders of archive_events")
 
     def handle(self, *args: Any, **options: Any) -> None:
-        verdict = events.verify(chain=options["chain"])
-        for fault in verdict.faults:
-            self.stderr.write(f"{fault.chain} {fault.sequence}: {fault.message}")
-        read = f"{format_count(verdict.events, 'event')} in {format_count(verdict.chains, 'chain')}"
-        if not verdict.is_whole:
+        verification = events.verify(chain=options["chain"])
+        for problem in verification.faults:
+            self.stderr.write(f"{problem.chain} {problem.sequence}: {problem.message}")
+        summary = f"{format_count(verification.events, 'event')} in {format_count(verification.chains, 'chain')}"
+        if not verification.is_whole:
             raise CommandError(
-                f"{read} read; {format_count(len(verdict.faults), 'fault')} found. The audit log was changed."
+                f"{summary} read; {format_count(len(verification.faults), 'fault')} found. The audit log was changed."
             )
-        self.stdout.write(f"{read} read; every hash is right.")
+        self.stdout.write(f"{summary} read; every hash is right.")
         if options["archives"]:
-            with explained():
+            with explain_errors():
                 count = audit_archives.verify(options["archives"])
             self.stdout.write(
                 f"{format_count(count, 'archived event')} read; every chain is complete from its first event."
             )
-        elif verdict.archived:
-            self.stdout.write(f"{format_count(verdict.archived, 'older event')} archived. Check them with --archives.")
+        elif verification.archived:
+            self.stdout.write(
+                f"{format_count(verification.archived, 'older event')} archived. Check them with --archives."
+            )

@@ -47,7 +47,7 @@ def add_app(secret: str, code: str, *, by: Person) -> list[str]:
     if step is None:
         raise Invalid([Problem("code", "wrong code", "Enter the current code, and check the time on your device.")])
     locks.lock_people([by.pk])
-    sealed = sealing.box(sealing.ACCOUNTS).encrypt(secret.encode())
+    sealed = sealing.get_cipher(sealing.ACCOUNTS).encrypt(secret.encode())
     AuthenticatorApp.objects.filter(person=by).delete()
     AuthenticatorApp.objects.create(person=by, sealed_secret=sealed, last_step=step)
     return finish_adding(APP, by=by)
@@ -117,7 +117,7 @@ def _use_app_code(person: Person, code: str) -> bool:
     if app is None:
         return False
     try:
-        secret = sealing.box(sealing.ACCOUNTS).decrypt(bytes(app.sealed_secret)).decode()
+        secret = sealing.get_cipher(sealing.ACCOUNTS).decrypt(bytes(app.sealed_secret)).decode()
     except InvalidToken:
         # SECRET_KEY has changed. Recovery codes and passkeys don't depend on it.
         return False

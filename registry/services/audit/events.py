@@ -97,7 +97,7 @@ def verify(*, chain: str = "") -> VerificationResult:
             verification.faults.append(
                 ChainProblem(checkpoint.chain, checkpoint.sequence, "is marked as archived without a valid signature")
             )
-    for event in streaming.each(events):
+    for event in streaming.iterate(events):
         verification.events += 1
         verification.faults += _check_event(event, *last_seen.get(event.chain, (0, "")))
         last_seen[event.chain] = (event.sequence, event.hash)

@@ -11,7 +11,7 @@ from django.db import transaction
 from django.utils import timezone
 
 from registry import importers, outgoing_http, permissions, remote_files, sealing
-from registry.errors import Conflict, DomainError, Invalid, NotAllowed, kind_and_place
+from registry.errors import Conflict, DomainError, Invalid, NotAllowed, locate_error
 from registry.models import FollowedSource, Integration, Person
 from registry.record.findings import Problem
 from registry.services import locks
@@ -45,7 +45,7 @@ def follow(
     source = FollowedSource(
         integration=integration,
         url=url,
-        sealed_credential=sealing.box(sealing.SOURCES).encrypt(credential.encode()) if credential else None,
+        sealed_credential=sealing.get_cipher(sealing.SOURCES).encrypt(credential.encode()) if credential else None,
         contract=selection.contract,
         only=list(selection.only),
         main_file=selection.main_file,
@@ -88,7 +88,7 @@ def read_due() -> None:
         try:
             _read(source, by=source.followed_by)
         except Exception as error:
-            log.error("Reading source %s failed: %s at %s", source.pk, *kind_and_place(error))
+            log.error("Reading source %s failed: %s at %s", source.pk, *locate_error(error))
             _finish(source, Outcome.FAILED, "An internal error occurred. Ask the operator to check the log.")
 
 
@@ -121,7 +121,7 @@ def _read(source: FollowedSource, *, by: Person) -> None:
 def _fetch(source: FollowedSource) -> list[importers.Description]:
     sealed = source.sealed_credential
     try:
-        credential = sealing.box(sealing.SOURCES).decrypt(bytes(sealed)).decode() if sealed else ""
+        credential = sealing.get_cipher(sealing.SOURCES).decrypt(bytes(sealed)).decode() if sealed else ""
     except InvalidToken:
         raise Conflict("The token was encrypted with a different SECRET_KEY.", "Enter it again.") from None
     with uploads.convert_errors(source.url):

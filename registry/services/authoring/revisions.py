@@ -161,12 +161,12 @@ def list_findings(revision: Revision) -> list[Finding]:
 
 def check_record(revision: Revision, record: DesignRecord) -> list[Finding]:
     """Return the findings of a record as if it were the content of this version, as the user may read them."""
-    return scoping.redacted(check_record_unredacted(revision, record))
+    return scoping.redact(check_record_unredacted(revision, record))
 
 
 def check_record_unredacted(revision: Revision, record: DesignRecord) -> list[Finding]:
     """Return the same with the details of all other integrations, for storing."""
-    with scoping.lifted():
+    with scoping.lift_limits():
         return sort_findings(
             record, [*check(record, entries.load_catalog(record)), *across.list_findings(revision, record)]
         )

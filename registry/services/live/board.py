@@ -25,7 +25,7 @@ from django.db.models import (
 from django.utils import timezone
 
 from registry.live import uptake
-from registry.live.uptake import Said, Served, State
+from registry.live.uptake import LastReport, ServedRelease, State
 from registry.models import (
     Environment,
     InstanceReport,
@@ -123,12 +123,12 @@ class Traffic:
         return [(self.total(key), key.capitalize()) for key in COUNTERS]
 
 
-def to_served(release: Release | None) -> Served | None:
+def to_served(release: Release | None) -> ServedRelease | None:
     """Return a release in the form that instances are compared with."""
     if release is None:
         return None
     rolled_out = [release.rollout.revision.content_hash] if release.kind == Release.Kind.ROLLOUT else []
-    return Served(release.number, (release.content_hash, release.sha256, *rolled_out))
+    return ServedRelease(release.number, (release.content_hash, release.sha256, *rolled_out))
 
 
 def count_uptake(
@@ -153,7 +153,7 @@ def count_uptake(
         .order_by()
     ):
         key = (ids[0], ids[1])
-        state = uptake.state(served_by_key.get(key), Said(number, content_hash, refused_number, is_silent))
+        state = uptake.classify(served_by_key.get(key), LastReport(number, content_hash, refused_number, is_silent))
         counts_by_key.setdefault(key, Counter())[state] += count
     return {key: Uptake(counts) for key, counts in counts_by_key.items()}
 
@@ -201,11 +201,11 @@ def list_instance_statuses(
 
 
 def _build_instance_status(
-    report: InstanceReport, served_release: Served | None, numbers: list[tuple[int, datetime]], now: datetime
+    report: InstanceReport, served_release: ServedRelease | None, numbers: list[tuple[int, datetime]], now: datetime
 ) -> InstanceStatus:
     is_silent = report.reported_at < now - SILENT_AFTER
-    state = uptake.state(
-        served_release, Said(report.release_number, report.content_hash, report.refused_number, is_silent)
+    state = uptake.classify(
+        served_release, LastReport(report.release_number, report.content_hash, report.refused_number, is_silent)
     )
     since = None
     if report.release_number is not None and state in ("behind", "refused"):

@@ -11,7 +11,7 @@ from django.utils import timezone
 
 from registry import permissions
 from registry.errors import Conflict, Invalid
-from registry.live.overrides import Overridden, overridden
+from registry.live.overrides import OverriddenRecord, apply_override
 from registry.models import Environment, Integration, Override, Person, Release
 from registry.models.overrides import MAX_OVERRIDE
 from registry.record.findings import InvalidRecord
@@ -144,8 +144,8 @@ def _get_release_to_override(integration: Integration, environment: Environment,
     return before
 
 
-def _apply_patch(before: Release, environment: Environment, patch: Mapping[str, Any]) -> Overridden:
+def _apply_patch(before: Release, environment: Environment, patch: Mapping[str, Any]) -> OverriddenRecord:
     try:
-        return overridden(before.revision.record, environment.slug, patch)
+        return apply_override(before.revision.record, environment.slug, patch)
     except InvalidRecord as error:
         raise Invalid(error.problems, "These values cannot be served.") from None

@@ -11,7 +11,7 @@ from django.utils import timezone
 from registry import permissions, signing
 from registry.errors import Conflict
 from registry.live.document import compile_settings
-from registry.live.overrides import Overridden, overridden
+from registry.live.overrides import OverriddenRecord, apply_override
 from registry.models import Environment, Integration, Override, Person, Release, ReleaseCounter, Revision
 from registry.record.documents import to_canonical_bytes
 from registry.record.findings import InvalidRecord
@@ -167,10 +167,10 @@ def issue(
 
 def _apply_override(
     revision: Revision, environment: Environment, override: Override, *, at: datetime
-) -> Overridden | None:
+) -> OverriddenRecord | None:
     """Apply an override to another version than it was created for. If it doesn't fit, end it."""
     try:
-        return overridden(revision.record, environment.slug, override.patch)
+        return apply_override(revision.record, environment.slug, override.patch)
     except InvalidRecord as error:
         problem = error.problems[0]
         override.ended_at = at
@@ -186,7 +186,7 @@ def _issue(
     revision: Revision,
     environment: Environment,
     override: Override | None,
-    overlay: Overridden | None,
+    overlay: OverriddenRecord | None,
     *,
     kind: Release.Kind,
     by: Person,

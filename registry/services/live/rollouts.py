@@ -12,7 +12,7 @@ from django.utils import timezone
 from registry import permissions
 from registry.errors import Conflict, DomainError
 from registry.live.document import compile_settings
-from registry.live.rollouts import digest, objection, share
+from registry.live.rollouts import compute_share, find_objection, hash_instance_name
 from registry.models import Alert, Environment, IndexedParty, InstanceReport, Person, Release, Revision, Rollout
 from registry.models.instances import SILENT_AFTER
 from registry.models.releases import MAX_BODY_SIZE
@@ -62,7 +62,7 @@ def start(
         **compile_settings(revision.record, environment.slug),
         "revision": revision.version,
         "content_hash": revision.content_hash,
-        "instances": sorted(map(digest, instance_names)),
+        "instances": sorted(map(hash_instance_name, instance_names)),
     }
     [release] = releases.issue(
         before.revision, [environment], kind=Release.Kind.ROLLOUT, by=by, at=now, reason=reason, rollout=rollout_body
@@ -145,7 +145,7 @@ def _find_objection(rollout: Rollout, now: datetime) -> str:
     is_over = now >= rollout.due_at
     if is_over and not reports.filter(content_hash=rollout.revision.content_hash).exists():
         return "No instance with the new version reports any more."
-    return objection(rollout.new, rollout.old, tolerance_percent=rollout.tolerance_percent, is_over=is_over)
+    return find_objection(rollout.new, rollout.old, tolerance_percent=rollout.tolerance_percent, is_over=is_over)
 
 
 def _validate_plan(plan: Plan, reason: str) -> str:
@@ -183,7 +183,7 @@ def _choose_instances(before: Release, percent: int, now: datetime) -> tuple[lis
         if any(totals.get("calls") for totals in counters.values())
     }
     candidates = [name for name, follows_rollouts in callers.items() if follows_rollouts]
-    count = min(share(len(callers), percent), len(candidates))
+    count = min(compute_share(len(callers), percent), len(candidates))
     if not count:
         raise Conflict(
             f"A rollout needs two instances that report calls in {before.environment.name}, one of them with an SDK "

@@ -118,7 +118,7 @@ def _fetch_rows(slug: str, broker: str, file: PactFile, *, on_main_branch: bool)
     headers = {"Accept": "application/hal+json", "User-Agent": "integration-registry", **_authorize(slug)}
     try:
         response = outgoing_http.send("GET", url, b"", headers, allowed=settings.CHECK_NETWORKS)
-    except (outgoing_http.Refused, outgoing_http.Failed) as error:
+    except (outgoing_http.BlockedAddressError, outgoing_http.RequestError) as error:
         raise PactBrokerError(str(error)) from None
     if response.status in (401, 403):
         fix = f"An operator puts a token or user:password into the file {slug}/{TOKEN} in CHECK_SECRETS."

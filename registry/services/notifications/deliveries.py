@@ -15,7 +15,7 @@ from django.utils import timezone
 from registry import outgoing_http, retry_after
 from registry.errors import Conflict
 from registry.models import Delivery, DeliveryAttempt, Webhook
-from registry.sealing import WEBHOOKS, box
+from registry.sealing import WEBHOOKS, get_cipher
 from registry.services.audit import events
 from registry.services.notifications import notices
 
@@ -81,7 +81,7 @@ def _list_replaced_secrets(webhook: Webhook, at: datetime) -> list[str]:
 
 def _decrypt(sealed: str) -> str:
     try:
-        return box(WEBHOOKS).decrypt(sealed.encode()).decode()
+        return get_cipher(WEBHOOKS).decrypt(sealed.encode()).decode()
     except InvalidToken:
         raise Conflict("Its secret was encrypted with a different SECRET_KEY.", "Create a new webhook.") from None
 
@@ -140,16 +140,16 @@ def _attempt(webhook: Webhook, delivery: Delivery) -> tuple[int | None, str, tim
                 build_signed_headers(decrypt_secret(webhook), delivery.event_id, body, now, *old_secrets),
             )
         response = outgoing_http.post(url, body, HEADERS | headers, allowed=settings.WEBHOOK_NETWORKS)
-    except outgoing_http.Refused as error:
+    except outgoing_http.BlockedAddressError as error:
         return None, f"Not connected: {error}"[:500], no_delay
-    except outgoing_http.Failed as request_error:
+    except outgoing_http.RequestError as request_error:
         return None, str(request_error)[:500], no_delay
     except Conflict as secret_error:
         return None, secret_error.message, no_delay
     if 200 <= response.status < 300:
         return response.status, "", no_delay
     excerpt = response.body.decode("utf-8", "replace").replace("\x00", "").strip()[:200]
-    requested_delay = min(retry_after.read(response.retry_after, now), MAX_REQUESTED_DELAY)
+    requested_delay = min(retry_after.parse(response.retry_after, now), MAX_REQUESTED_DELAY)
     return response.status, f"Answered {response.status}. {excerpt}".strip(), requested_delay
 
 

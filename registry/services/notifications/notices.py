@@ -331,7 +331,7 @@ def _notify(people: Iterable[Person], kind: str, title: str, text: str, url: str
 def _may_open(person: Person, url: str) -> bool:
     """Whether the user can open the page of a notice. External users hear nothing more of a team that they left."""
     if person.is_active and person.is_restricted and (slug := resolve(url.partition("#")[0]).kwargs.get("slug")):
-        return Integration.objects.filter(slug=slug, pk__in=scoping.own_integrations(person)).exists()
+        return Integration.objects.filter(slug=slug, pk__in=scoping.select_own_integrations(person)).exists()
     return person.is_active
 
 

@@ -13,7 +13,7 @@ from django.utils import timezone
 from registry import outgoing_http, permissions
 from registry.errors import Conflict
 from registry.models import Delivery, Person, Team, Webhook
-from registry.sealing import WEBHOOKS, box
+from registry.sealing import WEBHOOKS, get_cipher
 from registry.services.audit import announcements, events
 from registry.services.audit.announcements import KINDS
 from registry.services.text import Validator
@@ -116,4 +116,4 @@ def _generate_secret() -> str:
 
 
 def _encrypt(secret: str) -> str:
-    return box(WEBHOOKS).encrypt(secret.encode()).decode()
+    return get_cipher(WEBHOOKS).encrypt(secret.encode()).decode()

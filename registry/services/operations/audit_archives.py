@@ -40,7 +40,7 @@ def archive(folder: Path, *, before: datetime) -> int:
     with folders.create(folder):
         with gzip.open(folder / FILE, "wb") as file:
             for chain in chains:
-                file.writelines(map(events.serialize, streaming.each(chain.order_by("sequence"))))
+                file.writelines(map(events.serialize, streaming.iterate(chain.order_by("sequence"))))
         count = _verify_archive(folder, ends)
         covered = {chain: {"after": starts[chain], "last": ends[chain]} for chain in last_sequences}
         manifest = folders.write_manifest(folder / FILE, KIND, {"events": count, "chains": covered})

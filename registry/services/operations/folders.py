@@ -53,7 +53,7 @@ def verify(file: Path, kind: str) -> dict[str, Any]:
     try:
         content, signature = (folder / MANIFEST).read_bytes(), json.loads((folder / SIGNATURE).read_bytes())
         manifest: dict[str, Any] = json.loads(content)
-        is_known, is_signed = signature["key_id"] in signing.public_keys(), signing.verify(content, **signature)
+        is_known, is_signed = signature["key_id"] in signing.export_public_keys(), signing.verify(content, **signature)
         is_same = (manifest["type"], manifest["sha256"]) == (kind, _hash_file(file))
     except (OSError, ValueError, KeyError, TypeError) as error:
         raise Conflict(f"{folder} is not a complete {kind}: {error}.", "Check the name of the folder.") from None

@@ -81,7 +81,7 @@ def _iter_files(review: Review) -> Iterator[tuple[str, bytes]]:
     yield "check.py", SCRIPT.read_bytes()
     yield "record.json", _dump_json(review.document)
     yield "review.json", _dump_json(_describe_review(review))
-    yield "keys.json", _dump_json(signing.public_keys())
+    yield "keys.json", _dump_json(signing.export_public_keys())
     releases = Release.objects.filter(revision=review.revision, content_hash=review.content_hash)
     release_entries = []
     for release in releases.select_related("environment").order_by("environment__slug", "number"):
@@ -178,4 +178,4 @@ def _describe_release(release: Release, file: str) -> dict[str, Any]:
 
 
 def _iter_events(review: Review) -> Iterator[Event]:
-    return streaming.each(Event.objects.filter(chain=review.integration.slug).order_by("sequence"))
+    return streaming.iterate(Event.objects.filter(chain=review.integration.slug).order_by("sequence"))

@@ -46,7 +46,7 @@ def submit(
     require_open(integration, locked_draft)
     require_fresh(locked_draft, if_match)
     findings = check_record_unredacted(locked_draft, locked_draft.record)
-    visible_findings = scoping.redacted(findings)
+    visible_findings = scoping.redact(findings)
     _refuse_errors(visible_findings)
     _refuse_oversized(locked_draft.record)
     reasons = _validate_justifications(visible_findings, justifications or {}, validator)

@@ -25,4 +25,4 @@ def test_a_text_is_verified_by_its_hash_and_by_an_etag(approved: Integration, sp
 def test_the_keys_are_public(db: None) -> None:
     answer = CheckedClient().get("/api/v1/keys")
     assert answer["Access-Control-Allow-Origin"] == "*"
-    assert {each["id"]: each["key"] for each in answer.json()["keys"]} == signing.public_keys()
+    assert {each["id"]: each["key"] for each in answer.json()["keys"]} == signing.export_public_keys()

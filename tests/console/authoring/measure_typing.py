@@ -77,7 +77,7 @@ def answered(fixed, answers):
 )
 def test_a_record_is_written_again(db, slug, template):
     states.restore_demo()
-    ann, complete = Person.objects.get(username="ann"), skeletons.template("complete")
+    ann, complete = Person.objects.get(username="ann"), skeletons.find_template("complete")
     assert complete
     whole = answered(complete.document("again"), yaml.safe_load(Path(__file__).with_name("answers.yaml").read_text()))
     integrations.create(name="Whole", slug="whole", document=whole, by=ann)

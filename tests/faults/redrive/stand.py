@@ -150,7 +150,7 @@ def source(world: World, policy: str, name: str) -> int:
         consented_at=now,
         unknown_policy=policy,
         returns_within_seconds=1,
-        sealed_key=sealing.new_key(),
+        sealed_key=sealing.generate_key(),
         created_at=now,
     )
     return made.pk

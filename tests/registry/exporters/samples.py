@@ -12,7 +12,7 @@ COVER = Cover("Orders", "1.0", "2026-01-02", "Ann", "Approved", slug="orders")
 
 @cache
 def demo():
-    return {each.slug: documents.parse(each.steps[-1].document) for each in files.stories()}
+    return {each.slug: documents.parse(each.steps[-1].document) for each in files.load_stories()}
 
 
 def export(name, record, contract=""):

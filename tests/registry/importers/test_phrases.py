@@ -107,7 +107,7 @@ def test_field_that_was_not_understood_gets_no_default():
         f"{TOPICS}| orders | 1 day, or 7 for audits | desk |"
     )
     imported = read(text, "design.md")
-    document = skeletons.completed(imported.document, "orders", imported.questions)
+    document = skeletons.apply_defaults(imported.document, "orders", imported.questions)
     policy = document["contracts"][0]["policy"]
     assert policy["retry"] == {"max_retries": 2}
     assert "open_seconds" not in policy["circuit_breaker"]

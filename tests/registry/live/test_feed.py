@@ -33,7 +33,7 @@ class Followed:
         self.snapshot.apply(change)
 
     def look(self) -> Change:
-        self.take(self.feed._look(self.database))
+        self.take(self.feed._poll(self.database))
         return self.changes[-1]
 
 
@@ -57,7 +57,7 @@ def test_everything_first_then_only_what_is_newer(followed: Followed, approved: 
     assert numbers(followed.look()) == [("production", 2), ("production", 3)]
     newest = Release.objects.get(environment__slug="production", number=3)
     scope = followed.snapshot.scope("order-service", "production")
-    ready = scope.answers[b"/api/v1/settings/orders-to-payments"]
+    ready = scope.responses[b"/api/v1/settings/orders-to-payments"]
     assert ready.whole.endswith(b"\r\n\r\n" + bytes(newest.body))
     assert followed.snapshot.numbers == {"local": 1, "staging": 1, "production": 3}
 
@@ -108,7 +108,7 @@ def test_an_older_database_is_refused_until_its_epoch_is_raised(
     with transaction.atomic():
         without_triggers("UPDATE registry_releasecounter SET number = 1")
         without_triggers("DELETE FROM registry_release WHERE number = 2")
-    with pytest.raises(reading.Older, match="production is at 1, and was at 2"):
+    with pytest.raises(reading.DatabaseBehindError, match="production is at 1, and was at 2"):
         followed.look()
     assert followed.snapshot.numbers["production"] == 2
     ReleaseCounter.objects.filter(environment=production.environment).update(epoch=2)
@@ -124,8 +124,8 @@ def test_a_database_that_went_another_way_is_refused_even_when_it_is_ahead(
         without_triggers("UPDATE registry_release SET body = '{}', sha256 = encode(sha256('{}'), 'hex')")
     production = Release.objects.get(environment__slug="production")
     releases.publish(production.revision, production.environment, by=zoe)
-    followed.feed.all_due_at = 0.0
-    with pytest.raises(reading.Older, match="another one than was served"):
+    followed.feed.reload_due_at = 0.0
+    with pytest.raises(reading.DatabaseBehindError, match="another one than was served"):
         followed.look()
 
 
@@ -134,32 +134,32 @@ def test_a_renamed_integration_is_found_by_looking_at_everything_again(
 ) -> None:
     followed.look()
     Integration.objects.filter(pk=approved.pk).update(slug="renamed")
-    followed.feed.all_due_at = 0.0
+    followed.feed.reload_due_at = 0.0
     followed.look()
-    assert list(followed.snapshot.scope("order-service", "production").answers) == [b"/api/v1/settings/renamed"]
+    assert list(followed.snapshot.scope("order-service", "production").responses) == [b"/api/v1/settings/renamed"]
 
 
 def test_what_was_read_is_kept_and_recalled(followed: Followed, approved: Integration, issue: Issue) -> None:
     issue("order-service", "production")
     followed.look()
-    followed.feed._keep()
+    followed.feed._save()
     recalled = Feed("postgresql:///nowhere", followed.take, file=followed.feed.file)
-    change = recalled.recall()
+    change = recalled.load_from_disk()
     assert change is not None
-    assert recalled.held == followed.feed.held
+    assert recalled.state == followed.feed.state
     again = Snapshot()
     again.apply(change)
     assert again.grants.keys() == followed.snapshot.grants.keys()
-    assert again.scope("order-service", "production").answers == (
-        followed.snapshot.scope("order-service", "production").answers
+    assert again.scope("order-service", "production").responses == (
+        followed.snapshot.scope("order-service", "production").responses
     )
 
 
 def test_a_folder_that_cannot_be_written_costs_only_the_file(followed: Followed, tmp_path: Path) -> None:
     followed.feed.file = tmp_path / "nowhere" / "snapshot"
     followed.look()
-    followed.feed._keep()
-    assert followed.feed.is_unkept
+    followed.feed._save()
+    assert followed.feed.is_unsaved
     assert snapshot_file.load(followed.feed.file) is None
 
 
@@ -167,12 +167,12 @@ def test_a_database_that_is_away_is_asked_again(transactional_db: None, tmp_path
     heard: list[Change] = []
     feed = Feed("postgresql:///registry?host=/nowhere", heard.append, file=tmp_path / "snapshot")
     feed.start()
-    feed.ended.wait(0.2)
+    feed.stop_event.wait(0.2)
     assert not feed.is_up
     feed.url = database_url()
-    assert feeds.ASK_EVERY_S < 1
+    assert feeds.POLL_EVERY_S < 1
     while not heard:
-        feed.ended.wait(0.05)
+        feed.stop_event.wait(0.05)
     feed.stop()
     feed.join(10)
-    assert feed.held.marks.tokens >= 0
+    assert feed.state.marks.tokens >= 0

@@ -6,8 +6,8 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from registry.live.document import compile_settings, served_part
-from registry.live.overrides import AGREED, FIELDS, Overridden, inside, overridden
+from registry.live.document import compile_settings, extract_served_part
+from registry.live.overrides import FIELDS, PROVIDER_FIELDS, OverriddenRecord, apply_override, narrow_to_environment
 from registry.record.documents import parse, to_canonical_bytes
 from registry.record.findings import InvalidRecord, Severity
 from registry.record.policy import LIVE_PARTS, Policy
@@ -26,7 +26,9 @@ PLAIN = st.one_of(
     st.sampled_from(["exponential", "fixed", "explicit", "full", "none", "wait", "open", "closed", "2.5"]),
     st.dictionaries(st.text(max_size=3), st.integers(), max_size=1),
 )
-NAMES = sorted({name for names in FIELDS.values() for name in names} | AGREED | {"forced", "x", "environments"})
+NAMES = sorted(
+    {name for names in FIELDS.values() for name in names} | PROVIDER_FIELDS | {"forced", "x", "environments"}
+)
 PATCHES = st.dictionaries(
     st.sampled_from(["payments-api", "payments-api", "other", "forced"]),
     st.dictionaries(
@@ -44,9 +46,9 @@ def errors(record: Any) -> set[str]:
     return {each.key for each in check(record) if each.severity == Severity.ERROR}
 
 
-def laid_over(contracts: dict[str, Any]) -> Overridden | InvalidRecord:
+def laid_over(contracts: dict[str, Any]) -> OverriddenRecord | InvalidRecord:
     try:
-        return overridden(RECORD, "production", {"contracts": contracts})
+        return apply_override(RECORD, "production", {"contracts": contracts})
     except InvalidRecord as refused:
         return refused
 
@@ -63,13 +65,15 @@ def test_whatever_is_asked_what_is_served_is_within_the_bounds(contracts: dict[s
         values = {name: value for name, value in served[part].items() if name != "forced"}
         type(getattr(Policy(), part)).model_validate(values)
     assert served["circuit_breaker"].get("forced") in (None, "open", "closed")
-    assert errors(laid.record) <= errors(inside(RECORD, "production"))
+    assert errors(laid.record) <= errors(narrow_to_environment(RECORD, "production"))
     before = RECORD.contracts[0].policy.rate_limit
-    assert all(getattr(laid.record.contracts[0].policy.rate_limit, name) == getattr(before, name) for name in AGREED)
+    assert all(
+        getattr(laid.record.contracts[0].policy.rate_limit, name) == getattr(before, name) for name in PROVIDER_FIELDS
+    )
     # Only the policy has changed, and the stored patch has the same effect and can be hashed.
     untouched = {"policy": Policy()}
     assert laid.record.contracts[0].model_copy(update=untouched) == RECORD.contracts[0].model_copy(update=untouched)
-    assert overridden(RECORD, "production", laid.patch) == laid
+    assert apply_override(RECORD, "production", laid.patch) == laid
     to_canonical_bytes(laid.patch)
 
 
@@ -112,7 +116,7 @@ def test_whatever_is_asked_what_is_served_is_within_the_bounds(contracts: dict[s
 )
 def test_a_refusal_names_the_field(part: str, values: dict[str, Any], problem: tuple[str, str]) -> None:
     with pytest.raises(InvalidRecord) as refused:
-        overridden(RECORD, "production", {"contracts": {"payments-api": {part: values}}})
+        apply_override(RECORD, "production", {"contracts": {"payments-api": {part: values}}})
     first = refused.value.problems[0]
     assert (first.path, first.message) == problem
     assert first.fix
@@ -121,16 +125,18 @@ def test_a_refusal_names_the_field(part: str, values: dict[str, Any], problem: t
 @pytest.mark.parametrize("patch", [{}, {"contracts": {}}, {"contracts": []}, {"topics": {}}, {"contracts": {"x": {}}}])
 def test_a_patch_of_nothing_is_refused(patch: dict[str, Any]) -> None:
     with pytest.raises(InvalidRecord):
-        overridden(RECORD, "production", patch)
+        apply_override(RECORD, "production", patch)
 
 
 def test_values_that_are_there_already_change_nothing() -> None:
     with pytest.raises(InvalidRecord, match="are unchanged"):
-        overridden(RECORD, "production", {"contracts": {"payments-api": {"retry": {"max_retries": 2}}}})
+        apply_override(RECORD, "production", {"contracts": {"payments-api": {"retry": {"max_retries": 2}}}})
 
 
 def test_a_forced_breaker_is_served_beside_its_values() -> None:
-    laid = overridden(RECORD, "production", {"contracts": {"payments-api": {"circuit_breaker": {"forced": "open"}}}})
+    laid = apply_override(
+        RECORD, "production", {"contracts": {"payments-api": {"circuit_breaker": {"forced": "open"}}}}
+    )
     served = compile_settings(laid.record, "production", forced=laid.forced)
     plain = compile_settings(RECORD, "production")
     assert served["contracts"]["payments-api"].pop("circuit_breaker") == {
@@ -141,7 +147,7 @@ def test_a_forced_breaker_is_served_beside_its_values() -> None:
 
 
 def test_what_releases_differ_by_is_all_that_is_compiled() -> None:
-    part = served_part(RECORD, "staging")
+    part = extract_served_part(RECORD, "staging")
     assert compile_settings(part, "staging") == compile_settings(RECORD, "staging")
     assert part.contracts[0].operations == ()
     assert part.parties == ()

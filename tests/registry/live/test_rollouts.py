@@ -2,11 +2,11 @@
 
 import pytest
 
-from registry.live.rollouts import Calls, objection, share
+from registry.live.rollouts import Calls, compute_share, find_objection
 
 
 def test_a_share_is_rounded_up_and_leaves_an_instance_to_compare_with() -> None:
-    assert [share(instances, 10) for instances in (0, 1, 2, 30, 31)] == [0, 0, 1, 3, 4]
+    assert [compute_share(instances, 10) for instances in (0, 1, 2, 30, 31)] == [0, 0, 1, 3, 4]
 
 
 @pytest.mark.parametrize(
@@ -22,5 +22,5 @@ def test_a_share_is_rounded_up_and_leaves_an_instance_to_compare_with() -> None:
     ],
 )
 def test_when_errors_count_against_a_version(new: Calls, old: Calls, early: bool, at_the_end: bool) -> None:
-    found = [bool(objection(new, old, tolerance_percent=5, is_over=is_over)) for is_over in (False, True)]
+    found = [bool(find_objection(new, old, tolerance_percent=5, is_over=is_over)) for is_over in (False, True)]
     assert found == [early, at_the_end]

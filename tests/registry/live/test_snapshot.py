@@ -7,7 +7,7 @@ from typing import Any
 import pytest
 
 from registry.live.snapshot import Change, Snapshot, TokenRow
-from registry.live.wire import Release, prepared
+from registry.live.wire import Release, prepare_release
 
 ALL = b"/api/v1/settings"
 
@@ -24,7 +24,7 @@ def token(plain: str, system: str, *, ends_at: float = float("inf"), pk: int = 1
 
 def change(*put: Release, turn: int = 1, **more: Any) -> Change:
     numbers = {each.environment: each.number for each in put}
-    return Change(turn, 100.0, numbers, tuple((each, prepared(each)) for each in put), **more)
+    return Change(turn, 100.0, numbers, tuple((each, prepare_release(each)) for each in put), **more)
 
 
 @pytest.fixture
@@ -36,7 +36,7 @@ def snapshot() -> Snapshot:
 
 def reads(snapshot: Snapshot, system: str) -> dict[bytes, int]:
     scope = snapshot.scope(system, "production")
-    return {path: each.number for path, each in scope.answers.items() if path != ALL}
+    return {path: each.number for path, each in scope.responses.items() if path != ALL}
 
 
 def test_a_release_is_read_by_its_parties_alone(snapshot: Snapshot) -> None:
@@ -75,9 +75,9 @@ def test_only_the_newest_of_each_integration_is_resumed_with(snapshot: Snapshot)
     snapshot.apply(change(release("orders", 1, "shop"), release("stock", 2, "shop"), release("orders", 3, "shop")))
     scope = snapshot.scope("shop", "production")
     scope.answer(ALL)
-    assert [each.number for each in scope.newer_than(0)] == [2, 3]
-    assert [each.number for each in scope.newer_than(2)] == [3]
-    assert scope.newer_than(3) == []
+    assert [each.number for each in scope.list_newer_than(0)] == [2, 3]
+    assert [each.number for each in scope.list_newer_than(2)] == [3]
+    assert scope.list_newer_than(3) == []
 
 
 def test_a_grant_lives_on_with_its_followers_when_other_tokens_change(snapshot: Snapshot) -> None:
@@ -93,9 +93,9 @@ def test_a_grant_lives_on_with_its_followers_when_other_tokens_change(snapshot: 
 def test_a_token_that_ended_ends_its_followers(snapshot: Snapshot, rows: tuple[TokenRow, ...]) -> None:
     grant = snapshot.grants[hashlib.sha256(b"shop").digest()]
     grant.followers.add(object())  # type: ignore[arg-type]
-    assert snapshot.ended(60) == []
+    assert snapshot.list_ended_grants(60) == []
     snapshot.apply(change(tokens=rows))
-    assert snapshot.ended(60) == [grant]
+    assert snapshot.list_ended_grants(60) == [grant]
 
 
 def test_answers_say_how_old_they_are_only_when_they_are(snapshot: Snapshot) -> None:

@@ -5,12 +5,12 @@ from pathlib import Path
 import pytest
 
 from registry.live import snapshot_file
-from registry.live.reading import Held, Mark, Marks
+from registry.live.reading import FeedState, Mark, Marks
 from registry.live.snapshot import TokenRow
 from tests.registry.live.test_snapshot import release
 
 RELEASES = [release("orders", 4, "shop", "bank"), release("stock", 7, "shop", epoch=2, environment="staging")]
-HELD = Held(
+HELD = FeedState(
     Marks(12, {"production": Mark(4, 1), "staging": Mark(7, 2)}),
     {(each.environment, each.integration): each for each in RELEASES},
     (TokenRow(1, "a" * 64, "shop", "production", float("inf")), TokenRow(2, "b" * 64, "", "", 0.0)),
@@ -50,5 +50,5 @@ def test_a_release_that_is_not_what_its_hash_says_is_never_believed(tmp_path: Pa
     key = ("production", "orders")
     other = release("orders", 5)
     forged[key] = type(other)(**{name: getattr(forged[key], name) for name in other.__slots__} | {"body": b"{}"})
-    snapshot_file.save(file, Held(HELD.marks, forged, HELD.tokens))
+    snapshot_file.save(file, FeedState(HELD.marks, forged, HELD.tokens))
     assert snapshot_file.load(file) is None

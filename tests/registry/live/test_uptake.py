@@ -2,35 +2,35 @@
 
 import pytest
 
-from registry.live.uptake import ORDER, Said, Served, State, state
+from registry.live.uptake import ORDER, LastReport, ServedRelease, State, classify
 
-SERVED = Served(17, ("aa", "bb"))
+SERVED = ServedRelease(17, ("aa", "bb"))
 
 
 @pytest.mark.parametrize(
     ("said", "expected"),
     [
-        (Said(17), "on"),
-        (Said(17, "aa"), "on"),
-        (Said(17, "bb"), "on"),
-        (Said(17, "cc"), "differs"),
-        (Said(17, "aa", refused=16), "on"),
-        (Said(16), "behind"),
-        (Said(16, "cc"), "behind"),
-        (Said(16, refused=17), "refused"),
-        (Said(None, refused=17), "refused"),
-        (Said(15, refused=16), "behind"),
-        (Said(None), "unknown"),
-        (Said(None, refused=3), "unknown"),
-        (Said(18), "unknown"),
-        (Said(17, "aa", is_silent=True), "silent"),
-        (Said(16, refused=17, is_silent=True), "silent"),
+        (LastReport(17), "on"),
+        (LastReport(17, "aa"), "on"),
+        (LastReport(17, "bb"), "on"),
+        (LastReport(17, "cc"), "differs"),
+        (LastReport(17, "aa", refused=16), "on"),
+        (LastReport(16), "behind"),
+        (LastReport(16, "cc"), "behind"),
+        (LastReport(16, refused=17), "refused"),
+        (LastReport(None, refused=17), "refused"),
+        (LastReport(15, refused=16), "behind"),
+        (LastReport(None), "unknown"),
+        (LastReport(None, refused=3), "unknown"),
+        (LastReport(18), "unknown"),
+        (LastReport(17, "aa", is_silent=True), "silent"),
+        (LastReport(16, refused=17, is_silent=True), "silent"),
     ],
 )
-def test_an_instance_stands_where_it_can_be_seen_to_stand(said: Said, expected: State) -> None:
-    assert state(SERVED, said) == expected
+def test_an_instance_stands_where_it_can_be_seen_to_stand(said: LastReport, expected: State) -> None:
+    assert classify(SERVED, said) == expected
     assert expected in ORDER
 
 
 def test_nothing_is_known_where_nothing_is_served() -> None:
-    assert state(None, Said(1)) == "unknown"
+    assert classify(None, LastReport(1)) == "unknown"

@@ -28,7 +28,7 @@ def subject(slug: str = "orders-to-payments", name: str = "Orders to payments", 
 
 
 def demo() -> list[Subject]:
-    return [subject(each.slug, each.name, **each.steps[-1].document) for each in files.stories()]
+    return [subject(each.slug, each.name, **each.steps[-1].document) for each in files.load_stories()]
 
 
 def loaded(text: str) -> list[Any]:

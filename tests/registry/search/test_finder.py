@@ -44,8 +44,8 @@ def ledger(integration: Integration, ann: Person) -> Integration:
     return integrations.create(name="Payments to ledger", slug="payments-to-ledger", document=LEDGER, by=ann)
 
 
-def answer(text: str, by: Person, **options: Any) -> finder.Answer:
-    return finder.find(question.read(text), by=by, **options)
+def answer(text: str, by: Person, **options: Any) -> finder.SearchResults:
+    return finder.find(question.parse(text), by=by, **options)
 
 
 def found(text: str, by: Person) -> list[str]:
@@ -118,7 +118,7 @@ def test_a_mistyped_word_is_read_as_one_that_occurs(ledger: Integration, ann: Pe
     mistyped = answer("pyaments ledger in:integrations", ann)
     assert mistyped.instead == {"pyaments": ("payments",)}
     assert ["".join(part for part, _ in hit.title) for hit in mistyped.hits] == ["Payments to ledger"]
-    assert answer("zzqqxx", ann) == finder.Answer(question.read("zzqqxx"))
+    assert answer("zzqqxx", ann) == finder.SearchResults(question.parse("zzqqxx"))
 
 
 def test_a_hit_says_where_it_is_and_shows_what_was_found(ledger: Integration, ann: Person) -> None:
@@ -218,7 +218,7 @@ def test_a_search_that_takes_too_long_is_given_up(
 ) -> None:
     monkeypatch.setattr(finder, "MAX_MS", 1)
     monkeypatch.setattr(finder, "ENTRIES", f"SELECT pg_sleep(5), %(kinds)s; {finder.ENTRIES}".partition(";")[0])
-    assert answer("payments", ann) == finder.Answer(question.read("payments"), took_too_long=True)
+    assert answer("payments", ann) == finder.SearchResults(question.parse("payments"), took_too_long=True)
     assert Integration.objects.count() == 1
 
 
@@ -254,7 +254,7 @@ def test_a_search_reads_the_index_of_words(ledger: Integration, ann: Person) -> 
 
     with connection.execute_wrapper(explain):
         answer("payments", ann)
-    assert [kind for kind in finder.IN_ENTRIES if f"Index Scan on search_{kind}_by_words" not in plans[0]] == []
+    assert [kind for kind in finder.ENTRY_KINDS if f"Index Scan on search_{kind}_by_words" not in plans[0]] == []
     assert "Seq Scan on registry_searchentry" not in plans[0]
 
 

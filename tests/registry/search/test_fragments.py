@@ -6,8 +6,8 @@ from registry.search import fragments, question
 
 
 def shown(text: str, asked: str, width: int = 0) -> str:
-    found = fragments.match(text, question.read(asked).terms)
-    return "".join(f"[{part}]" if hit else part for part, hit in fragments.marked(text, found.spans, width=width))
+    found = fragments.match(text, question.parse(asked).terms)
+    return "".join(f"[{part}]" if hit else part for part, hit in fragments.highlight(text, found.spans, width=width))
 
 
 @pytest.mark.parametrize(

@@ -19,7 +19,7 @@ SCHEMA = """
 
 def of(**sections: object) -> dict[str, pieces.Piece]:
     record = documents.parse(landscape.document(**sections))
-    return {each.pointer: each for each in pieces.pieces("Orders to payments", "orders-to-payments", record)}
+    return {each.pointer: each for each in pieces.iter_pieces("Orders to payments", "orders-to-payments", record)}
 
 
 def test_each_kind_is_found_where_it_stands() -> None:
@@ -75,27 +75,27 @@ def test_each_kind_is_found_where_it_stands() -> None:
 
 def test_a_schema_is_found_by_what_it_names_not_by_its_grammar() -> None:
     assert (
-        pieces.json_words(SCHEMA, is_schema=True)
+        pieces.extract_json_words(SCHEMA, is_schema=True)
         == "A payment · amount · In cents. · method · ideal · card · lines · sku"
     )
-    assert pieces.json_words('{"orderId": "ord_1", "lines": [{"sku": 7}]}', is_schema=False) == (
+    assert pieces.extract_json_words('{"orderId": "ord_1", "lines": [{"sku": 7}]}', is_schema=False) == (
         "orderId · ord_1 · lines · sku"
     )
 
 
 @pytest.mark.parametrize("text", ["", "{", "[" * 5_000, '{"a": 1e999}', "\ud800", "null", "[]", '"x"', "{}" * 3])
 def test_a_schema_that_is_none_breaks_nothing(text: str) -> None:
-    assert isinstance(pieces.json_words(text, is_schema=True), str)
+    assert isinstance(pieces.extract_json_words(text, is_schema=True), str)
 
 
 def test_every_text_of_a_real_record_is_found() -> None:
-    for story in files.stories():
+    for story in files.load_stories():
         record = documents.parse(story.steps[-1].document)
-        held = set(" ".join(each.vector for each in pieces.rows(story.name, story.slug, record)).split())
+        held = set(" ".join(each.vector for each in pieces.build_rows(story.name, story.slug, record)).split())
         plain = {each.strip("'").partition("'")[0] for each in held}
         for pointer, part in walk(record):
             for name in texts(part) if "policy" not in pointer else ():
-                for word in words.of(getattr(part, name)):
+                for word in words.tokenize(getattr(part, name)):
                     assert word in plain, (story.slug, pointer, name, word)
 
 
@@ -109,9 +109,9 @@ def texts(part: Part) -> list[str]:
 
 
 def test_a_piece_is_where_its_pointer_says() -> None:
-    for story in files.stories():
+    for story in files.load_stories():
         record = documents.parse(story.steps[-1].document)
-        for each in pieces.pieces(story.name, story.slug, record):
+        for each in pieces.iter_pieces(story.name, story.slug, record):
             if each.pointer:
                 assert resolve(record, each.pointer) is not None
 
@@ -119,10 +119,12 @@ def test_a_piece_is_where_its_pointer_says() -> None:
 def test_an_endless_record_gives_a_bounded_number_of_pieces() -> None:
     errors = [{"status": str(status)} for status in range(400, 600)]
     contracts = [{"name": f"c-{n}", "errors": errors} for n in range(50)]
-    assert len(pieces.rows("x", "x", documents.parse({"contracts": contracts}))) == pieces.MAX_PIECES
+    assert len(pieces.build_rows("x", "x", documents.parse({"contracts": contracts}))) == pieces.MAX_PIECES
 
 
 def test_the_same_record_gives_the_same_rows() -> None:
     record = documents.parse(landscape.document())
-    assert pieces.rows("x", "x", record) == pieces.rows("x", "x", record)
-    assert pieces.rows("x", "x", DesignRecord())[0].digest != pieces.rows("y", "x", DesignRecord())[0].digest
+    assert pieces.build_rows("x", "x", record) == pieces.build_rows("x", "x", record)
+    assert (
+        pieces.build_rows("x", "x", DesignRecord())[0].digest != pieces.build_rows("y", "x", DesignRecord())[0].digest
+    )

@@ -9,7 +9,7 @@ from registry.search.question import Term
 
 
 def terms(text: str) -> list[str]:
-    return [" ".join(each.words) + ("" if each.is_whole else "*") for each in question.read(text).terms]
+    return [" ".join(each.words) + ("" if each.is_whole else "*") for each in question.parse(text).terms]
 
 
 @pytest.mark.parametrize(
@@ -37,7 +37,7 @@ def test_words_and_phrases(text: str, found: list[str]) -> None:
 
 
 def test_what_must_not_be_there_is_meant_word_for_word() -> None:
-    asked = question.read('orders -staging -"dead letter" -in-depth')
+    asked = question.parse('orders -staging -"dead letter" -in-depth')
     assert [each.text for each in asked.terms] == ["orders"]
     assert asked.without == (
         Term("staging", (("staging",),), is_whole=True),
@@ -47,7 +47,9 @@ def test_what_must_not_be_there_is_meant_word_for_word() -> None:
 
 
 def test_filters_narrow() -> None:
-    asked = question.read("in:contracts in:topic type:file-based -criticality:low team:checkout system:order-service x")
+    asked = question.parse(
+        "in:contracts in:topic type:file-based -criticality:low team:checkout system:order-service x"
+    )
     assert asked.kinds == ("contract", "topic")
     assert asked.marks == ("@type=file_based", "@team=checkout", "@system=order-service")
     assert asked.without_marks == ("@criticality=low",)
@@ -59,7 +61,7 @@ def test_filters_narrow() -> None:
     ["in:nothing", "type:magic", "criticality:", "team:it's", 'team:"a b"', "-in:contracts", f"team:{'x' * 200}"],
 )
 def test_a_filter_that_is_none_is_told_and_left_out(text: str) -> None:
-    asked = question.read(f"{text} orders")
+    asked = question.parse(f"{text} orders")
     assert (asked.kinds, asked.marks, asked.without_marks) == ((), (), ())
     assert len(asked.problems) == (0 if text == "criticality:" else 1)
     assert "orders" in [each.text for each in asked.terms]
@@ -67,6 +69,6 @@ def test_a_filter_that_is_none_is_told_and_left_out(text: str) -> None:
 
 @given(st.text())
 def test_any_text_is_a_question(text: str) -> None:
-    asked = question.read(text)
+    asked = question.parse(text)
     for each in (*asked.terms, *asked.without):
         assert all(word.isalnum() for word in each.words)

@@ -10,7 +10,7 @@ from registry.search import finder, question
 def test_the_results_do_not_depend_on_the_sample(approved, ann, as_owner):
     def results():
         return [
-            finder.find(question.read(each), by=ann).groups
+            finder.find(question.parse(each), by=ann).groups
             for each in ("payment", f"criticality:{approved.criticality}", "order -team")
         ]
 

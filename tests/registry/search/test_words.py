@@ -26,11 +26,11 @@ from registry.search import words
     ],
 )
 def test_words_are_small_bare_and_taken_apart(text: str, found: str) -> None:
-    assert " ".join(words.of(text)) == found
+    assert " ".join(words.tokenize(text)) == found
 
 
 def test_a_vector_tells_where_each_word_stands() -> None:
-    assert words.vector("POST /payments", ["createPayment"], context="Orders", marks=["@in=operation"]) == (
+    assert words.build_vector("POST /payments", ["createPayment"], context="Orders", marks=["@in=operation"]) == (
         "'post':1A '^post':1A 'payments':2A '^payments':2A 'create':13 'payment':14 '+createpayment':13 '~orders':25"
         " '=post payments' '@in=operation'"
     )
@@ -38,20 +38,22 @@ def test_a_vector_tells_where_each_word_stands() -> None:
 
 @given(st.text(), st.lists(st.text()))
 def test_no_text_makes_a_sign_of_a_vector(title: str, texts: list[str]) -> None:
-    vector = words.vector(title, texts, context=title)
+    vector = words.build_vector(title, texts, context=title)
     assert "@" not in vector
     assert "\\" not in vector
     assert vector.count("'") % 2 == 0
 
 
 def test_a_long_text_is_found_by_its_beginning_only() -> None:
-    vector = words.vector("", [" ".join(f"w{n}" for n in range(10_000))])
+    vector = words.build_vector("", [" ".join(f"w{n}" for n in range(10_000))])
     assert "'w3000':" in vector
     assert "'w9000':" not in vector
 
 
 def test_words_worth_knowing_are_of_letters_alone() -> None:
-    assert words.known(words.vector("POST /payments pay_1", ["a1b2c3d4 reconciliation"], context="Orders")) == [
+    assert words.extract_dictionary_words(
+        words.build_vector("POST /payments pay_1", ["a1b2c3d4 reconciliation"], context="Orders")
+    ) == [
         "post",
         "payments",
         "pay",

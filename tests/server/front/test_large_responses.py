@@ -7,7 +7,7 @@ import socket
 import pytest
 import uvloop
 
-from registry.live.wire import prepared_document
+from registry.live.wire import prepare_document
 from registry.models import Integration, Token
 from server.front.large_responses import FOLDER, MIN_READS, LargeResponses
 from tests.server.front.conftest import Front, Reader, get
@@ -17,7 +17,7 @@ pytestmark = pytest.mark.long
 
 @pytest.mark.skipif(not os.access(FOLDER, os.W_OK), reason="needs Linux")
 def test_a_slow_reader_gets_every_byte_even_after_the_file_was_replaced() -> None:
-    ready = prepared_document("shop", "production", [("orders", 1, os.urandom(64_000))])
+    ready = prepare_document("shop", "production", [("orders", 1, os.urandom(64_000))])
     responses = LargeResponses()
 
     async def exchange() -> None:

@@ -37,7 +37,7 @@ def test_an_event_says_who_what_when_and_from_where(integration: Integration, an
 
 
 def test_an_act_without_a_person_is_the_registry_s() -> None:
-    assert origin.current.get() == origin.NOWHERE
+    assert origin.current.get() == origin.NO_ORIGIN
 
 
 def test_python_computes_the_hash_that_the_database_computed(told: Integration) -> None:

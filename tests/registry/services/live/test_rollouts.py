@@ -8,7 +8,7 @@ from django.urls import reverse
 
 from api.live import shapes
 from registry.errors import Conflict
-from registry.live.rollouts import Calls, digest
+from registry.live.rollouts import Calls, hash_instance_name
 from registry.models import Event, IndexedParty, Instance, Integration, Notice, Person, Rollout, System
 from registry.services.accounts import tokens
 from registry.services.live import board, overrides, rollouts
@@ -115,7 +115,7 @@ def test_only_instances_that_make_calls_and_support_rollouts_are_chosen(fleet: F
         fleet.start()
     Instance.objects.filter(name="orders-2").update(follows_rollouts=True)
     assert fleet.start(percent=50).total_instances == 4
-    assert fleet.served()["rollout"]["instances"] == [digest("orders-2")]
+    assert fleet.served()["rollout"]["instances"] == [hash_instance_name("orders-2")]
 
 
 def test_a_system_that_the_version_removes_must_not_receive_it(fleet: Fleet) -> None:

@@ -33,9 +33,9 @@ def row(*, success: bool | None) -> dict[str, Any]:
 def answer(monkeypatch: pytest.MonkeyPatch, status: int, body: str) -> list[str]:
     asked: list[str] = []
 
-    def send(method: str, url: str, *_: Any, **__: Any) -> outgoing_http.Answer:
+    def send(method: str, url: str, *_: Any, **__: Any) -> outgoing_http.Response:
         asked.append(f"{method} {url}")
-        return outgoing_http.Answer(status, body.encode())
+        return outgoing_http.Response(status, body.encode())
 
     monkeypatch.setattr(outgoing_http, "send", send)
     return asked
@@ -75,8 +75,8 @@ def test_the_latest_versions_only_count_if_they_have_no_branch(
 ) -> None:
     latest = row(success=True) | {"consumer": {"version": {"number": "1", "branch": branch}}}
 
-    def send(method: str, url: str, *_: Any, **__: Any) -> outgoing_http.Answer:
-        return outgoing_http.Answer(200, json.dumps({"matrix": [] if "mainBranch" in url else [latest]}).encode())
+    def send(method: str, url: str, *_: Any, **__: Any) -> outgoing_http.Response:
+        return outgoing_http.Response(200, json.dumps({"matrix": [] if "mainBranch" in url else [latest]}).encode())
 
     monkeypatch.setattr(outgoing_http, "send", send)
     pact_broker.read_all()
@@ -95,9 +95,9 @@ def test_the_page_shows_a_refusal_until_the_secret_is_there(
     secret: str,
     header: str,
 ) -> None:
-    def send(method: str, url: str, body: bytes, headers: dict[str, str], **_: Any) -> outgoing_http.Answer:
+    def send(method: str, url: str, body: bytes, headers: dict[str, str], **_: Any) -> outgoing_http.Response:
         status = 200 if headers.get("Authorization") == header else 401
-        return outgoing_http.Answer(status, json.dumps({"matrix": [row(success=True)]}).encode())
+        return outgoing_http.Response(status, json.dumps({"matrix": [row(success=True)]}).encode())
 
     def read_page() -> str:
         pact_broker.read_all()

@@ -8,7 +8,7 @@ import pytest
 from django.core.management import CommandError, call_command
 from django.db import IntegrityError, transaction
 
-from registry.evidence.check import Check
+from registry.evidence.check import BundleCheck
 from registry.models import ChainCheckpoint, Event, Review
 from registry.services.audit import events
 from registry.services.operations import audit_archives
@@ -25,8 +25,8 @@ def test_chains_continue_through_two_archives(approved, as_owner, tmp_path):
     for name in ("partly", "completely"):
         with zipfile.ZipFile(io.BytesIO(evidence.build_bundle(Review.objects.get()))) as bundle:
             bundle.extractall(tmp_path / name)
-        check = Check(next((tmp_path / name).iterdir()))
-        assert check.run(), check.wrong
+        check = BundleCheck(next((tmp_path / name).iterdir()))
+        assert check.run(), check.failures
         assert events.verify().is_whole
         if name == "partly":
             call_command("archive_events", second, "--older-than=0")

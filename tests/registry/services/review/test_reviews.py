@@ -82,7 +82,7 @@ def test_a_signature_says_what_was_signed_and_can_be_checked_with_the_public_key
     assert signed.section_hashes == {name: review.section_hashes[name] for name in ROLE_SECTIONS["consumer_lead"]}
     assert signed.saw["version"] == "0.1"
     assert signed.saw["integration"] == "orders-to-payments"
-    assert signed.key_id in signing.public_keys()
+    assert signed.key_id in signing.export_public_keys()
     assert signing.verify(signed.signed_bytes, key_id=signed.key_id, signature=signed.signature)
     signed.printed_name = "Somebody Else"
     assert not signing.verify(signed.signed_bytes, key_id=signed.key_id, signature=signed.signature)

@@ -139,7 +139,7 @@ def checked(folder: Path, *arguments: str) -> tuple[int, str]:
 
 def test_a_bundle_is_checked_with_python_and_the_public_key_alone(signed: Review, tmp_path: Path) -> None:
     folder = unpacked(signed, tmp_path)
-    [key] = signing.public_keys().values()
+    [key] = signing.export_public_keys().values()
     code, told = checked(folder, "--key", key)
     assert (code, told.count("  ok "), "WRONG" in told) == (0, 24, False)
     assert told.endswith("Unchanged since it was signed.\n")
@@ -205,7 +205,7 @@ def log_written_anew(folder: Path) -> None:
     previous = ""
     for event in events:
         event |= {"actor_name": "Somebody Else", "previous_hash": previous}
-        event["hash"] = previous = check.chained_hash(previous, *(event[name] for name in check.EVENT_FIELDS))
+        event["hash"] = previous = check.hash_fields(previous, *(event[name] for name in check.EVENT_FIELDS))
     (folder / "trail.jsonl").write_text("".join(json.dumps(event) + "\n" for event in events))
 
 
@@ -252,9 +252,9 @@ def test_a_bundle_that_was_altered_fails_its_own_check_even_with_new_sums(
     folder = unpacked(signed, tmp_path)
     forge(folder)
     with_sums(folder)
-    found = check.Check(folder, list(signing.public_keys().values()))
+    found = check.BundleCheck(folder, list(signing.export_public_keys().values()))
     assert not found.run()
-    assert named in "\n".join(found.wrong)
+    assert named in "\n".join(found.failures)
 
 
 def test_a_list_of_hashes_that_was_altered_alone_fails_too(signed: Review, tmp_path: Path) -> None:
@@ -268,7 +268,7 @@ def test_a_bundle_from_before_manifests_verifies_and_says_what_it_cannot_prove(s
     for name in ("manifest.json", "manifest.signature.json"):
         (folder / name).unlink()
     with_sums(folder)
-    [key] = signing.public_keys().values()
+    [key] = signing.export_public_keys().values()
     code, told = checked(folder, "--key", key, "--no-manifest")
     assert (code, "WRONG" in told) == (0, False)
     assert all(text in told for text in check.UNPROVEN)
