@@ -10,7 +10,7 @@ from rest_framework.exceptions import AuthenticationFailed
 from rest_framework.permissions import SAFE_METHODS, BasePermission
 from rest_framework.request import Request
 
-from api.bearer import presented
+from api.bearer import parse_token
 from registry import permissions, scoping
 from registry.errors import NotAllowed
 from registry.models import Person, Token
@@ -21,7 +21,7 @@ if TYPE_CHECKING:
 
 
 @dataclass(frozen=True, slots=True)
-class Service:
+class ServiceCaller:
     """The system and environment that a service token belongs to."""
 
     token: Token
@@ -29,18 +29,18 @@ class Service:
     is_active: bool = True
 
 
-Caller = Person | Service | AnonymousUser
+Caller = Person | ServiceCaller | AnonymousUser
 
 
 class TokenAuthentication(BaseAuthentication):
     """Authenticates `Authorization: Bearer reg_…`. A personal token acts as its user, a service token as its system."""
 
-    def authenticate(self, request: Request) -> tuple[Person | Service, Token] | None:
+    def authenticate(self, request: Request) -> tuple[Person | ServiceCaller, Token] | None:
         header = request.headers.get("Authorization")
         if header is None:
             return None
         with scoping.lift_limits():
-            token = tokens.find(presented(header))
+            token = tokens.find(parse_token(header))
         if token is None:
             raise AuthenticationFailed("This token is unknown, expired or revoked.")
         if token.person:
@@ -49,13 +49,13 @@ class TokenAuthentication(BaseAuthentication):
             if request.method not in SAFE_METHODS and not getattr(view, "saves_nothing", False):
                 permissions.require_writing_token(token)
                 permissions.require_changer(token.person)
-        return token.person or Service(token), token
+        return token.person or ServiceCaller(token), token
 
     def authenticate_header(self, request: Request) -> str:
         return 'Bearer realm="registry"'
 
 
-class People(BasePermission):
+class IsPerson(BasePermission):
     """Allows every signed-in user, but no service tokens: those are only for live settings."""
 
     message = "Service tokens can only read live settings."
@@ -64,10 +64,10 @@ class People(BasePermission):
         return isinstance(request.user, Person)
 
 
-def person(request: Request) -> Person:
+def get_person(request: Request) -> Person:
     """Return the user who sent the request. Raise NotAllowed for a service token."""
     if not isinstance(request.user, Person):
-        raise NotAllowed(People.message, "Use a personal token, made on your account page.")
+        raise NotAllowed(IsPerson.message, "Use a personal token, made on your account page.")
     return request.user
 
 

@@ -11,7 +11,7 @@ from pydantic import BaseModel, ValidationError
 from rest_framework.renderers import BaseRenderer, JSONRenderer
 from rest_framework.request import Request
 
-from api.problems import Refused
+from api.problems import ApiError
 from registry.definitions.files import find_codec
 from registry.record.characters import escape_hidden, is_plain
 from registry.record.findings import InvalidRecord, Problem
@@ -28,34 +28,41 @@ JSON: Mapping[str, Format] = {"application/json": "json"}
 JSON_OR_YAML: Mapping[str, Format] = {**JSON, "application/yaml": "yaml", "application/x-yaml": "yaml"}
 
 
-def data(request: Request, types: Mapping[str, Format] = JSON, *, max_size: int = MAX_BODY_SIZE) -> dict[str, Any]:
+def parse_object(
+    request: Request, types: Mapping[str, Format] = JSON, *, max_size: int = MAX_BODY_SIZE
+) -> dict[str, Any]:
     """Return the object in the body. Refuse other media types, too large bodies, unreadable text and other
     JSON values.
     """
-    plain: HttpRequest = request._request
-    format = types.get(plain.content_type or "")  # noqa: A001
+    http_request: HttpRequest = request._request
+    format = types.get(http_request.content_type or "")  # noqa: A001
     if format is None:
-        raise Refused("unsupported-type", fix=f"Set the header Content-Type to {' or '.join(list(types)[:2])}.")
+        raise ApiError("unsupported-type", fix=f"Set the header Content-Type to {' or '.join(list(types)[:2])}.")
     try:
-        found = parse_untrusted(in_utf8(plain, content(plain, max_size)), format, max_bytes=max_size)
-    except InvalidRecord as unreadable:
-        raise Refused("malformed", "The body cannot be read.", errors=unreadable.problems) from None
-    if not isinstance(found, dict):
-        raise Refused("malformed", "The body is not an object.", fix='Send named fields, as in {"overview": {…}}.')
-    return found
+        parsed = parse_untrusted(
+            to_utf8(http_request, read_content(http_request, max_size)), format, max_bytes=max_size
+        )
+    except InvalidRecord as error:
+        raise ApiError("malformed", "The body cannot be read.", errors=error.problems) from None
+    if not isinstance(parsed, dict):
+        raise ApiError("malformed", "The body is not an object.", fix='Send named fields, as in {"overview": {…}}.')
+    return parsed
 
 
-def shaped(request: Request, shape: type[Shape], *, max_size: int = MAX_BODY_SIZE) -> Shape:
+def parse_body(request: Request, shape: type[Shape], *, max_size: int = MAX_BODY_SIZE) -> Shape:
     """Return the body as `shape`. Refuse invalid values, with an error for each field."""
     try:
-        return shape.model_validate(data(request, max_size=max_size))
+        return shape.model_validate(parse_object(request, max_size=max_size))
     except ValidationError as error:
-        found = error.errors(include_url=False, include_input=False, include_context=False)
-        problems = [Problem(".".join(map(str, each["loc"])), _words(each["msg"]), _mend(shape)) for each in found[:100]]
-        raise Refused("invalid", errors=problems) from None
+        details = error.errors(include_url=False, include_input=False, include_context=False)
+        problems = [
+            Problem(".".join(map(str, detail["loc"])), _lower_first(detail["msg"]), _suggest_fix(shape))
+            for detail in details[:100]
+        ]
+        raise ApiError("invalid", errors=problems) from None
 
 
-def content(request: HttpRequest, max_size: int = MAX_BODY_SIZE) -> bytes:
+def read_content(request: HttpRequest, max_size: int = MAX_BODY_SIZE) -> bytes:
     """Return the body's bytes. Refuse a body that is too large."""
     try:
         # Django's own limit applies to `body`, but not to `read`.
@@ -64,27 +71,27 @@ def content(request: HttpRequest, max_size: int = MAX_BODY_SIZE) -> bytes:
         body = b" " * (MAX_BODY_SIZE + 1)
     if len(body) > max_size:
         fix = "" if max_size == MAX_BODY_SIZE else "Leave out what is not needed."
-        raise Refused("too-large", f"The body is larger than {max_size:,} bytes.", fix=fix)
+        raise ApiError("too-large", f"The body is larger than {max_size:,} bytes.", fix=fix)
     return body
 
 
-def in_utf8(request: HttpRequest, body: bytes) -> bytes:
+def to_utf8(request: HttpRequest, body: bytes) -> bytes:
     """Return the body in UTF-8, converted from the encoding in its Content-Type. Refuse unsupported encodings."""
-    named = (request.content_params or {}).get("charset", "utf-8")
-    codec = find_codec(named)
+    charset = (request.content_params or {}).get("charset", "utf-8")
+    codec = find_codec(charset)
     if not ENCODINGS.fullmatch(codec):
-        raise Refused("unsupported-type", f"{named[:40]!r} is not a supported encoding.", fix="Send UTF-8.")
+        raise ApiError("unsupported-type", f"{charset[:40]!r} is not a supported encoding.", fix="Send UTF-8.")
     try:
         return body if codec == "utf-8" else body.decode(codec).encode()
     except UnicodeError:
-        raise Refused("malformed", f"The body is not {codec} text, as its Content-Type says.") from None
+        raise ApiError("malformed", f"The body is not {codec} text, as its Content-Type says.") from None
 
 
-def _words(message: str) -> str:
+def _lower_first(message: str) -> str:
     return message[:1].lower() + message[1:]
 
 
-def _mend(shape: type[BaseModel]) -> str:
+def _suggest_fix(shape: type[BaseModel]) -> str:
     return f"Valid values: {', '.join(shape.model_fields)}."
 
 
@@ -92,8 +99,8 @@ class VisibleJson(JSONRenderer):
     """Renders JSON with invisible characters as escapes. The data is the same."""
 
     def render(self, data: Any, *about: Any, **more: Any) -> bytes:
-        written: bytes = super().render(data, *about, **more)
-        return written if written.isascii() else escape_hidden(written.decode()).encode()
+        rendered: bytes = super().render(data, *about, **more)
+        return rendered if rendered.isascii() else escape_hidden(rendered.decode()).encode()
 
 
 class YamlRenderer(BaseRenderer):
@@ -111,8 +118,8 @@ class _Dumper(yaml.SafeDumper):
     """Quotes text with invisible characters, because YAML only supports escapes in quoted text."""
 
 
-def _text(dumper: _Dumper, text: str) -> yaml.ScalarNode:
+def _represent_text(dumper: _Dumper, text: str) -> yaml.ScalarNode:
     return dumper.represent_scalar("tag:yaml.org,2002:str", text, style=None if is_plain(text) else '"')
 
 
-_Dumper.add_representer(str, _text)
+_Dumper.add_representer(str, _represent_text)

@@ -8,8 +8,8 @@ from rest_framework.response import Response
 from rest_framework.views import APIView
 
 from api import shapes
-from api.auth import People
-from api.problems import Refused
+from api.auth import IsPerson
+from api.problems import ApiError
 from registry.models import Integration, Revision, Version, find_version
 from registry.models.versions import ALIASES, VERSION_PATTERN
 
@@ -17,53 +17,53 @@ from registry.models.versions import ALIASES, VERSION_PATTERN
 class Endpoint(APIView):
     """An endpoint for users, with a personal token or a console session."""
 
-    permission_classes: list[type[BasePermission]] = [People]
+    permission_classes: list[type[BasePermission]] = [IsPerson]
     metadata_class = None
     saves_nothing = False
     """Whether read-only tokens may POST to it."""
 
 
-def said(shape: shapes.Shape, *, status: int = 200, headers: dict[str, str] | None = None) -> Response:
+def json_response(shape: shapes.Shape, *, status: int = 200, headers: dict[str, str] | None = None) -> Response:
     return Response(shape.model_dump(mode="json", by_alias=True), status=status, headers=headers)
 
 
-def url(slug: str) -> str:
+def build_integration_url(slug: str) -> str:
     return f"/api/v1/integrations/{slug}"
 
 
-def integration(slug: str) -> Integration:
+def get_integration(slug: str) -> Integration:
     """Return the integration with its latest version and the one in force, or raise Http404."""
-    found = Integration.objects.listing().with_tags().filter(slug=slug).first()
-    if found is None:
+    row = Integration.objects.listing().with_tags().filter(slug=slug).first()
+    if row is None:
         raise Http404
-    return found
+    return row
 
 
-def revision(slug: str, version: str) -> Revision:
+def get_revision(slug: str, version: str) -> Revision:
     """Return the version, or raise Http404."""
-    wanted: dict[str, Any]
+    lookup: dict[str, Any]
     if version == "in-force":
-        wanted = {"pk__in": Integration.objects.filter(slug=slug).values("in_force")}
+        lookup = {"pk__in": Integration.objects.filter(slug=slug).values("in_force")}
     elif version == "draft":
-        wanted = {"integration__slug": slug, "state__in": ("draft", "in_review")}
+        lookup = {"integration__slug": slug, "state__in": ("draft", "in_review")}
     else:
-        wanted = {"integration__slug": slug, **numbers(version)}
-    found = Revision.objects.select_related("integration").filter(**wanted).first()
-    if found is None:
+        lookup = {"integration__slug": slug, **parse_version(version)}
+    row = Revision.objects.select_related("integration").filter(**lookup).first()
+    if row is None:
         raise Http404
-    return found
+    return row
 
 
-def named(owner: Integration, name: str) -> Version:
+def get_version(integration: Integration, name: str) -> Version:
     """Return the version that a query parameter names. Refuse the query if the text isn't a version."""
     if name not in ALIASES and not VERSION_PATTERN.fullmatch(name):
-        raise Refused("invalid", f"{name[:20]!r} is not a version.", fix="Write one such as 1.0, draft or in-force.")
-    found = find_version(owner, name)
-    if found is None:
+        raise ApiError("invalid", f"{name[:20]!r} is not a version.", fix="Write one such as 1.0, draft or in-force.")
+    version = find_version(integration, name)
+    if version is None:
         raise Http404
-    return found
+    return version
 
 
-def numbers(version: str) -> dict[str, Any]:
+def parse_version(version: str) -> dict[str, Any]:
     major, _, minor = version.partition(".")
     return {"major": int(major), "minor": int(minor)}

@@ -3,19 +3,19 @@
 from django.utils.http import parse_etags
 
 
-def unchanged(if_none_match: str | None, etag: str) -> bool:
+def is_unchanged(if_none_match: str | None, etag: str) -> bool:
     """Return whether If-None-Match contains the ETag. Supports lists and `*`, and uses weak comparison."""
     if not if_none_match:
         return False
-    held = parse_etags(if_none_match)
-    return held == ["*"] or opaque(etag) in map(opaque, held)
+    client_etags = parse_etags(if_none_match)
+    return client_etags == ["*"] or strip_weak_prefix(etag) in map(strip_weak_prefix, client_etags)
 
 
-def strongly_matching(if_match: str, etag: str) -> str:
+def pick_strong_match(if_match: str, etag: str) -> str:
     """Return `etag` if If-Match contains it, otherwise the first ETag in the header. Weak ETags never match."""
-    named = [each for each in parse_etags(if_match) if not each.startswith("W/")]
-    return etag if etag in named else next(iter(named), "")
+    strong_etags = [candidate for candidate in parse_etags(if_match) if not candidate.startswith("W/")]
+    return etag if etag in strong_etags else next(iter(strong_etags), "")
 
 
-def opaque(etag: str) -> str:
+def strip_weak_prefix(etag: str) -> str:
     return etag.removeprefix("W/")

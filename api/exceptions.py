@@ -7,11 +7,11 @@ from django.http import Http404, HttpRequest, HttpResponse
 from rest_framework import exceptions
 from rest_framework.views import set_rollback
 
-from api.problems import BY_STATUS, Refused, problem, token_needed
+from api.problems import BY_STATUS, ApiError, problem_response, token_needed_response
 from registry import errors
 from registry.record.findings import InvalidRecord
 
-OF_DJANGO: dict[type[Exception], str] = {
+DJANGO_PROBLEMS: dict[type[Exception], str] = {
     Http404: "not-found",
     PermissionDenied: "not-allowed",
     RequestDataTooBig: "too-large",
@@ -19,49 +19,51 @@ OF_DJANGO: dict[type[Exception], str] = {
 }
 
 
-def handler(refusal: Exception, context: dict[str, Any]) -> HttpResponse | None:
+def handler(error: Exception, context: dict[str, Any]) -> HttpResponse | None:
     """Return the problem response for an exception, or None if the exception is unexpected."""
     set_rollback()
     request = context["request"]._request
-    return _of_domain(request, refusal) or _of_framework(request, refusal)
+    return _convert_domain_error(request, error) or _convert_framework_error(request, error)
 
 
-def _of_domain(request: HttpRequest, refusal: Exception) -> HttpResponse | None:
-    match refusal:
-        case Refused():
-            return problem(request, refusal.name, refusal.detail, fix=refusal.fix, errors=refusal.errors)
+def _convert_domain_error(request: HttpRequest, error: Exception) -> HttpResponse | None:
+    match error:
+        case ApiError():
+            return problem_response(request, error.name, error.detail, fix=error.fix, errors=error.errors)
         case errors.Invalid():
-            return problem(request, "invalid", refusal.message, fix=refusal.fix, errors=refusal.problems)
+            return problem_response(request, "invalid", error.message, fix=error.fix, errors=error.problems)
         case InvalidRecord():
-            return problem(request, "invalid", "Not a design record.", errors=refusal.problems)
+            return problem_response(request, "invalid", "Not a design record.", errors=error.problems)
         case errors.NotAllowed():
-            return problem(request, "not-allowed", refusal.message, fix=refusal.fix)
+            return problem_response(request, "not-allowed", error.message, fix=error.fix)
         case errors.Stale():
-            return problem(
+            return problem_response(
                 request,
                 "stale",
-                refusal.message,
-                fix=refusal.fix,
-                headers={"ETag": refusal.current_etag},
-                current_etag=refusal.current_etag,
-                current=refusal.current_document,
+                error.message,
+                fix=error.fix,
+                headers={"ETag": error.current_etag},
+                current_etag=error.current_etag,
+                current=error.current_document,
             )
         case errors.DomainError():
-            return problem(request, "conflict", refusal.message, fix=refusal.fix)
+            return problem_response(request, "conflict", error.message, fix=error.fix)
     return None
 
 
-def _of_framework(request: HttpRequest, refusal: Exception) -> HttpResponse | None:
-    match refusal:
+def _convert_framework_error(request: HttpRequest, error: Exception) -> HttpResponse | None:
+    match error:
         case exceptions.NotAuthenticated():
-            return token_needed(request)
+            return token_needed_response(request)
         case exceptions.AuthenticationFailed():
-            return token_needed(request, str(refusal.detail))
+            return token_needed_response(request, str(error.detail))
         case exceptions.Throttled():
-            return problem(request, "too-many", headers={"Retry-After": str(int(getattr(refusal, "wait", None) or 1))})
-        case exceptions.APIException() if refusal.status_code in BY_STATUS:
-            return problem(request, BY_STATUS[refusal.status_code], str(refusal.detail))
-    for kind, name in OF_DJANGO.items():
-        if isinstance(refusal, kind):
-            return problem(request, name)
+            return problem_response(
+                request, "too-many", headers={"Retry-After": str(int(getattr(error, "wait", None) or 1))}
+            )
+        case exceptions.APIException() if error.status_code in BY_STATUS:
+            return problem_response(request, BY_STATUS[error.status_code], str(error.detail))
+    for kind, name in DJANGO_PROBLEMS.items():
+        if isinstance(error, kind):
+            return problem_response(request, name)
     return None

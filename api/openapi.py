@@ -15,12 +15,12 @@ from rest_framework.views import APIView
 
 from api import plain_views, shapes
 from api.auth import TokenAuthentication
-from api.authoring.schemas import for_readers
+from api.authoring.schemas import simplify_schema
 from api.converters import PATH_TYPES
-from api.etags import unchanged
+from api.etags import is_unchanged
 from api.live import shapes as live_shapes
 from api.live.access import MAX_WAIT_S
-from api.openapi_decorators import ETAG, IF_NONE_MATCH, described
+from api.openapi_decorators import ETAG, IF_NONE_MATCH, describe
 from api.problems import MEDIA_TYPE as MEDIA_PROBLEM
 from api.problems import read_only
 
@@ -30,7 +30,7 @@ PAGE_POLICY = (
     "default-src 'none'; script-src 'self'; style-src 'self' 'unsafe-inline'; img-src 'self' data:; font-src 'self'; "
     "connect-src 'self'; worker-src 'self' blob:; base-uri 'none'; form-action 'none'; frame-ancestors 'none'"
 )
-BESIDE = {
+EXTRA_SECURITY_SCHEMES = {
     "/ofrep/": [
         ("api_key", {"type": "apiKey", "in": "header", "name": "X-API-Key", "description": "A service token."})
     ],
@@ -45,7 +45,7 @@ BESIDE = {
 """How clients of other protocols can send a token, by URL prefix."""
 Endpoints = list[tuple[str, str, str, Any]]
 
-CACHED = OpenApiParameter(
+CACHE_CONTROL = OpenApiParameter(
     "Cache-Control",
     str,
     OpenApiParameter.HEADER,
@@ -82,8 +82,8 @@ LAST_EVENT_ID = OpenApiParameter(
     OpenApiParameter.HEADER,
     description="The last event id you received. Newer releases are sent first.",
 )
-READ_WITH = (AFTER, WAIT, IF_NONE_MATCH, ETAG, CACHED)
-reading = functools.partial(described, not_modified=True, tags=["settings"])
+READ_PARAMETERS = (AFTER, WAIT, IF_NONE_MATCH, ETAG, CACHE_CONTROL)
+describe_read = functools.partial(describe, not_modified=True, tags=["settings"])
 
 
 class AllSettings(APIView):
@@ -91,23 +91,23 @@ class AllSettings(APIView):
 
     authentication_classes = [TokenAuthentication]
 
-    @reading(live_shapes.AllLiveSettings, "invalid", operation_id="read_all_settings", parameters=READ_WITH)
+    @describe_read(live_shapes.AllLiveSettings, "invalid", operation_id="read_all_settings", parameters=READ_PARAMETERS)
     def get(self, request: Request) -> Response:
         """Get the settings of all integrations of the token's system, in the token's environment."""
         raise NotImplementedError
 
 
-class OneSettings(APIView):
+class IntegrationSettings(APIView):
     """Describes `api.live.signed_settings.one`, which is answered outside this framework."""
 
     authentication_classes = [TokenAuthentication]
 
-    @reading(
+    @describe_read(
         live_shapes.LiveSettings,
         "not-found",
         "invalid",
         operation_id="read_settings",
-        parameters=(SLUG, *READ_WITH, KEY_ID, SIGNATURE),
+        parameters=(SLUG, *READ_PARAMETERS, KEY_ID, SIGNATURE),
     )
     def get(self, request: Request, slug: str) -> Response:
         """Get the settings of an integration in the token's environment, exactly as released.
@@ -180,63 +180,65 @@ class SigningKeys(APIView):
         raise NotImplementedError
 
 
-OUTSIDE = {
+PLAIN_VIEWS = {
     "/api/v1/settings": AllSettings,
     "/api/v1/settings/stream": SettingsStream,
-    "/api/v1/settings/{slug}": OneSettings,
+    "/api/v1/settings/{slug}": IntegrationSettings,
     "/api/v1/keys": SigningKeys,
     "/api/schemas/design-record.json": RecordSchema,
 }
 
 
-def with_plain_views(endpoints: Endpoints) -> Endpoints:
+def add_plain_views(endpoints: Endpoints) -> Endpoints:
     """Add the plain Django views, using the classes that describe them."""
-    plain: list[tuple[str, str, type[APIView]]] = [
-        *((path, "GET", view) for path, view in OUTSIDE.items()),
-        *plain_views.OUTSIDE,
+    views: list[tuple[str, str, type[APIView]]] = [
+        *((path, "GET", view) for path, view in PLAIN_VIEWS.items()),
+        *plain_views.ENDPOINTS,
     ]
-    return [*endpoints, *((path, f"^{path}$", method, view.as_view()) for path, method, view in plain)]
+    return [*endpoints, *((path, f"^{path}$", method, view.as_view()) for path, method, view in views)]
 
 
-def finished(result: dict[str, Any], generator: Any, request: Any, public: bool) -> dict[str, Any]:
+def postprocess_schema(result: dict[str, Any], generator: Any, request: Any, public: bool) -> dict[str, Any]:
     """Add units to the components, and replace plain objects that contain a component by a reference to it."""
     schemas = result["components"]["schemas"]
     for schema in schemas.values():
-        for name, each in schema.get("properties", {}).items():
-            if component := each.pop("x-component", ""):
-                kept = {"description": each["description"], "$ref": f"#/components/schemas/{component}"}
-                schema["properties"][name] = kept
-    result["components"]["schemas"] = {name: for_readers(schema) for name, schema in schemas.items()}
-    result["components"]["securitySchemes"] |= {name: scheme for named in BESIDE.values() for name, scheme in named}
+        for name, property_schema in schema.get("properties", {}).items():
+            if component := property_schema.pop("x-component", ""):
+                reference = {"description": property_schema["description"], "$ref": f"#/components/schemas/{component}"}
+                schema["properties"][name] = reference
+    result["components"]["schemas"] = {name: simplify_schema(schema) for name, schema in schemas.items()}
+    result["components"]["securitySchemes"] |= {
+        name: scheme for schemes in EXTRA_SECURITY_SCHEMES.values() for name, scheme in schemes
+    }
     for path, operations in result["paths"].items():
         for operation in operations.values():
-            _finish(path, operation)
+            _postprocess_operation(path, operation)
     return result
 
 
-def _finish(path: str, operation: dict[str, Any]) -> None:
+def _postprocess_operation(path: str, operation: dict[str, Any]) -> None:
     """Describe file uploads as required by OpenAPI 3.1, and add the other ways to send a token."""
     for media_type, content in operation.get("requestBody", {}).get("content", {}).items():
         if content.get("schema", {}).get("format") == "binary":
             content["schema"] = {"type": "string", "contentMediaType": media_type}
-    for begun, named in BESIDE.items():
-        if path.startswith(begun):
-            operation["security"] += [{name: []} for name, _ in named]
+    for prefix, schemes in EXTRA_SECURITY_SCHEMES.items():
+        if path.startswith(prefix):
+            operation["security"] += [{name: []} for name, _ in schemes]
 
 
 @functools.cache
-def description() -> dict[str, Any]:
+def build_description() -> dict[str, Any]:
     """Return the description. It is generated once, since it is the same for every caller."""
-    made: dict[str, Any] = SchemaGenerator().get_schema(request=None, public=True)  # type: ignore[no-untyped-call]
-    return made
+    schema: dict[str, Any] = SchemaGenerator().get_schema(request=None, public=True)  # type: ignore[no-untyped-call]
+    return schema
 
 
 @read_only
 def document(request: HttpRequest) -> HttpResponse:
     """Return the description as JSON."""
-    body, etag = _written()
+    body, etag = _serialize_description()
     headers = {"ETag": etag, "Cache-Control": "public, no-cache"}
-    if unchanged(request.headers.get("If-None-Match"), etag):
+    if is_unchanged(request.headers.get("If-None-Match"), etag):
         return HttpResponse(status=304, headers=headers)
     return HttpResponse(body, content_type=MEDIA_TYPE, headers=headers)
 
@@ -244,22 +246,22 @@ def document(request: HttpRequest) -> HttpResponse:
 @read_only
 def swagger(request: HttpRequest) -> HttpResponse:
     """Show the description with Swagger UI, where users can send requests."""
-    return _page(request, "api/swagger.html")
+    return _render_page(request, "api/swagger.html")
 
 
 @read_only
 def redoc(request: HttpRequest) -> HttpResponse:
     """Show the description with Redoc."""
-    return _page(request, "api/redoc.html")
+    return _render_page(request, "api/redoc.html")
 
 
-def _page(request: HttpRequest, template: str) -> HttpResponse:
+def _render_page(request: HttpRequest, template: str) -> HttpResponse:
     page = render(request, template)
     page["Content-Security-Policy"] = PAGE_POLICY
     return page
 
 
 @functools.cache
-def _written() -> tuple[bytes, str]:
-    body = json.dumps(description(), ensure_ascii=False).encode()
+def _serialize_description() -> tuple[bytes, str]:
+    body = json.dumps(build_description(), ensure_ascii=False).encode()
     return body, f'"{hashlib.sha256(body).hexdigest()[:32]}"'

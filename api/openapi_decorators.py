@@ -10,7 +10,7 @@ from api import shapes
 from api.problems import KINDS, MEDIA_TYPE
 
 Endpoint = TypeVar("Endpoint", bound=Callable[..., Any])
-Answers = dict[Any, Any]
+Responses = dict[Any, Any]
 
 ETAG = OpenApiParameter(
     "ETag",
@@ -32,39 +32,41 @@ IF_MATCH = OpenApiParameter(
 )
 
 
-PLACE_HELP = {
+PAGING_HELP = {
     "cursor": "A place in the list, as given in `next` and `previous`.",
     "size": "How many items a page has, from 1 to 200. Default: 50.",
 }
 """The query parameters of all paginated lists."""
 
 
-def query(name: str, description: str, choices: tuple[str, ...] = ()) -> OpenApiParameter:
+def query_parameter(name: str, description: str, choices: tuple[str, ...] = ()) -> OpenApiParameter:
     return OpenApiParameter(name, str, OpenApiParameter.QUERY, description=description, enum=choices or None)
 
 
-PLACE_PARAMETERS = tuple(query(name, text) for name, text in PLACE_HELP.items())
+PAGING_PARAMETERS = tuple(query_parameter(name, text) for name, text in PAGING_HELP.items())
 
 
-def described(
-    answer: type[BaseModel],
+def describe(
+    response_type: type[BaseModel],
     *problems: str,
     status: int = 200,
     request: Any = None,
     parameters: tuple[OpenApiParameter, ...] = (),
     media_types: tuple[str, ...] = ("application/json",),
     not_modified: bool = False,
-    **more: Any,
+    **kwargs: Any,
 ) -> Callable[[Endpoint], Endpoint]:
     """Describe the responses of an endpoint: its result, and each problem it can return."""
-    answers: Answers = {(status, media): OpenApiResponse(answer, _first_line(answer)) for media in media_types}
+    responses: Responses = {
+        (status, media): OpenApiResponse(response_type, _get_summary(response_type)) for media in media_types
+    }
     if not_modified:
-        answers[304] = OpenApiResponse(description="Not modified.")
+        responses[304] = OpenApiResponse(description="Not modified.")
     for name in ("token-needed", "not-allowed", "too-many", *problems):
         kind = KINDS[name]
-        answers[(kind.status, MEDIA_TYPE)] = OpenApiResponse(shapes.Problem, kind.title)
-    return extend_schema(request=request, responses=answers, parameters=list(parameters), **more)
+        responses[(kind.status, MEDIA_TYPE)] = OpenApiResponse(shapes.Problem, kind.title)
+    return extend_schema(request=request, responses=responses, parameters=list(parameters), **kwargs)
 
 
-def _first_line(answer: type[BaseModel]) -> str:
-    return (answer.__doc__ or answer.__name__).splitlines()[0]
+def _get_summary(response_type: type[BaseModel]) -> str:
+    return (response_type.__doc__ or response_type.__name__).splitlines()[0]

@@ -19,18 +19,22 @@ Endpoints = list[tuple[str, str, type[APIView]]]
 OBJECT = {"type": "object"}
 SLUG = OpenApiParameter("slug", PATH_TYPES["name"], OpenApiParameter.PATH, description="The integration.")
 DIALECT = OpenApiParameter(
-    "dialect", str, OpenApiParameter.PATH, enum=[each.name for each in DIALECTS], description="The library or proxy."
+    "dialect",
+    str,
+    OpenApiParameter.PATH,
+    enum=[dialect.name for dialect in DIALECTS],
+    description="The library or proxy.",
 )
 CONTRACT = OpenApiParameter("contract", str, OpenApiParameter.QUERY, description="Only this contract.")
 LINK = OpenApiParameter(
     "Link", str, OpenApiParameter.HEADER, response=[200], description="A link to the list of differences."
 )
-REFUSED = {
+ERROR_RESPONSES = {
     (KINDS[name].status, MEDIA_TYPE): OpenApiResponse(shapes.Problem, KINDS[name].title)
     for name in ("token-needed", "not-allowed", "not-found")
 }
 NOT_MODIFIED = {304: OpenApiResponse(description="Not modified.")}
-KEYS = {
+PATH_HELP = {
     "name": "The slug of an integration, or of the token's system for all its integrations.",
     "profiles": "Any profiles, separated by commas. They have no effect: the token determines the environment.",
     "label": "Returned in the response; has no effect.",
@@ -40,22 +44,22 @@ KEYS = {
 }
 
 
-def _place(name: str, **more: Any) -> OpenApiParameter:
-    return OpenApiParameter(name, str, OpenApiParameter.PATH, description=KEYS[name], **more)
+def _path_parameter(name: str, **kwargs: Any) -> OpenApiParameter:
+    return OpenApiParameter(name, str, OpenApiParameter.PATH, description=PATH_HELP[name], **kwargs)
 
 
-def _plain(*statuses: int) -> dict[int, OpenApiResponse]:
+def _describe_protocol_errors(*statuses: int) -> dict[int, OpenApiResponse]:
     """Describe refusals in the protocol's own format."""
     return {status: OpenApiResponse(OBJECT, "Refused, in the protocol's own format.") for status in statuses}
 
 
-class Outside(APIView):
+class PlainViewDescription(APIView):
     """Describes a plain view."""
 
     authentication_classes = [TokenAuthentication]
 
 
-class Rendered(Outside):
+class DialectFile(PlainViewDescription):
     """Describes `api.live.renderings.file`."""
 
     @extend_schema(
@@ -64,7 +68,7 @@ class Rendered(Outside):
             (200, "application/yaml"): OBJECT,
             (200, "text/plain"): str,
             **NOT_MODIFIED,
-            **REFUSED,
+            **ERROR_RESPONSES,
         },
         parameters=[SLUG, DIALECT, CONTRACT, IF_NONE_MATCH, ETAG, LINK],
         operation_id="read_settings_as",
@@ -75,11 +79,11 @@ class Rendered(Outside):
         raise NotImplementedError
 
 
-class Losses(Outside):
+class Losses(PlainViewDescription):
     """Describes `api.live.renderings.losses`."""
 
     @extend_schema(
-        responses={200: live_shapes.DialectLosses, **NOT_MODIFIED, **REFUSED},
+        responses={200: live_shapes.DialectLosses, **NOT_MODIFIED, **ERROR_RESPONSES},
         parameters=[SLUG, DIALECT, CONTRACT, IF_NONE_MATCH, ETAG],
         operation_id="read_losses",
         tags=["settings"],
@@ -89,8 +93,8 @@ class Losses(Outside):
         raise NotImplementedError
 
 
-def _spring(operation: str, *places: str) -> type[Outside]:
-    class Environment(Outside):
+def _make_spring_view(operation: str, *path_names: str) -> type[PlainViewDescription]:
+    class Environment(PlainViewDescription):
         """Describes `api.live.spring.environment`."""
 
         @extend_schema(
@@ -98,13 +102,13 @@ def _spring(operation: str, *places: str) -> type[Outside]:
                 (200, "application/json"): OBJECT,
                 (200, "application/vnd.spring-cloud.config-server.v2+json"): OBJECT,
                 **NOT_MODIFIED,
-                **_plain(401, 403, 404),
+                **_describe_protocol_errors(401, 403, 404),
             },
-            parameters=[*map(_place, places), IF_NONE_MATCH, ETAG],
+            parameters=[*map(_path_parameter, path_names), IF_NONE_MATCH, ETAG],
             operation_id=operation,
             tags=["spring cloud config"],
         )
-        def get(self, request: Request, **place: str) -> Response:
+        def get(self, request: Request, **kwargs: str) -> Response:
             """Property sources as Spring Cloud Config serves them. The token is sent as Bearer, as X-Config-Token,
             or as the password of Basic."""
             raise NotImplementedError
@@ -112,8 +116,8 @@ def _spring(operation: str, *places: str) -> type[Outside]:
     return Environment
 
 
-def _spring_file(operation: str, *places: str) -> type[Outside]:
-    class File(Outside):
+def _make_spring_file_view(operation: str, *path_names: str) -> type[PlainViewDescription]:
+    class File(PlainViewDescription):
         """Describes `api.live.spring.file`."""
 
         @extend_schema(
@@ -121,31 +125,31 @@ def _spring_file(operation: str, *places: str) -> type[Outside]:
                 (200, "text/plain"): str,
                 (200, "application/json"): OBJECT,
                 **NOT_MODIFIED,
-                **_plain(401, 403, 404),
+                **_describe_protocol_errors(401, 403, 404),
             },
             parameters=[
-                *map(_place, places),
-                _place("form", enum=["yml", "yaml", "properties", "json"]),
+                *map(_path_parameter, path_names),
+                _path_parameter("form", enum=["yml", "yaml", "properties", "json"]),
                 IF_NONE_MATCH,
                 ETAG,
             ],
             operation_id=operation,
             tags=["spring cloud config"],
         )
-        def get(self, request: Request, **place: str) -> Response:
+        def get(self, request: Request, **kwargs: str) -> Response:
             """All properties as one file: YAML, properties or JSON."""
             raise NotImplementedError
 
     return File
 
 
-class Flag(Outside):
+class Flag(PlainViewDescription):
     """Describes `api.live.ofrep.One`."""
 
     @extend_schema(
         request=live_shapes.EvaluationAsked,
-        responses={200: live_shapes.Evaluation, **NOT_MODIFIED, **_plain(400, 401, 403, 404)},
-        parameters=[_place("key"), IF_NONE_MATCH, ETAG],
+        responses={200: live_shapes.Evaluation, **NOT_MODIFIED, **_describe_protocol_errors(400, 401, 403, 404)},
+        parameters=[_path_parameter("key"), IF_NONE_MATCH, ETAG],
         operation_id="evaluate_flag",
         tags=["openfeature"],
     )
@@ -154,12 +158,12 @@ class Flag(Outside):
         raise NotImplementedError
 
 
-class Flags(Outside):
+class Flags(PlainViewDescription):
     """Describes `api.live.ofrep.All`."""
 
     @extend_schema(
         request=live_shapes.EvaluationAsked,
-        responses={200: live_shapes.Evaluations, **NOT_MODIFIED, **_plain(400, 401, 403)},
+        responses={200: live_shapes.Evaluations, **NOT_MODIFIED, **_describe_protocol_errors(400, 401, 403)},
         parameters=[IF_NONE_MATCH, ETAG],
         operation_id="evaluate_flags",
         tags=["openfeature"],
@@ -169,13 +173,13 @@ class Flags(Outside):
         raise NotImplementedError
 
 
-def _discovery(operation: str, kind: str) -> type[Outside]:
-    class Discovery(Outside):
+def _make_discovery_view(operation: str, kind: str) -> type[PlainViewDescription]:
+    class Discovery(PlainViewDescription):
         """Describes `api.live.xds.Discovery`."""
 
         @extend_schema(
             request=live_shapes.DiscoveryAsked,
-            responses={200: live_shapes.Discovered, **NOT_MODIFIED, **_plain(400, 401, 403)},
+            responses={200: live_shapes.Discovered, **NOT_MODIFIED, **_describe_protocol_errors(400, 401, 403)},
             operation_id=operation,
             description=f"The {kind} for the contracts that the token's system calls, as Envoy's xDS over REST. A "
             "request with the returned version accepts it, and one with an error refuses it. Both are recorded. Send "
@@ -188,16 +192,20 @@ def _discovery(operation: str, kind: str) -> type[Outside]:
     return Discovery
 
 
-OUTSIDE: Endpoints = [
-    ("/api/v1/settings/{slug}/as/{dialect}", "GET", Rendered),
+ENDPOINTS: Endpoints = [
+    ("/api/v1/settings/{slug}/as/{dialect}", "GET", DialectFile),
     ("/api/v1/settings/{slug}/as/{dialect}/losses", "GET", Losses),
-    ("/spring/{name}/{profiles}", "GET", _spring("read_spring", "name", "profiles")),
-    ("/spring/{name}/{profiles}/{label}", "GET", _spring("read_spring_of_label", "name", "profiles", "label")),
-    ("/spring/{joined}.{form}", "GET", _spring_file("read_spring_file", "joined")),
-    ("/spring/{label}/{joined}.{form}", "GET", _spring_file("read_spring_file_of_label", "label", "joined")),
+    ("/spring/{name}/{profiles}", "GET", _make_spring_view("read_spring", "name", "profiles")),
+    (
+        "/spring/{name}/{profiles}/{label}",
+        "GET",
+        _make_spring_view("read_spring_of_label", "name", "profiles", "label"),
+    ),
+    ("/spring/{joined}.{form}", "GET", _make_spring_file_view("read_spring_file", "joined")),
+    ("/spring/{label}/{joined}.{form}", "GET", _make_spring_file_view("read_spring_file_of_label", "label", "joined")),
     ("/ofrep/v1/evaluate/flags/{key}", "POST", Flag),
     ("/ofrep/v1/evaluate/flags", "POST", Flags),
-    ("/v3/discovery:clusters", "POST", _discovery("discover_clusters", "clusters")),
-    ("/v3/discovery:routes", "POST", _discovery("discover_routes", "routes")),
+    ("/v3/discovery:clusters", "POST", _make_discovery_view("discover_clusters", "clusters")),
+    ("/v3/discovery:routes", "POST", _make_discovery_view("discover_routes", "routes")),
 ]
 """The path, the method, and the view that describes them."""

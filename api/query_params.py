@@ -5,7 +5,7 @@ from urllib.parse import urlencode
 
 from rest_framework.request import Request
 
-from api.problems import Refused
+from api.problems import ApiError
 from registry.record.findings import Problem
 
 MAX_VALUE_LENGTH = 2_000
@@ -14,35 +14,35 @@ Choices = dict[str, tuple[str, ...]]
 """The valid values of each parameter. Empty if any text is valid."""
 
 
-def of(request: Request, choices: Mapping[str, Collection[str]]) -> dict[str, str]:
+def parse(request: Request, choices: Mapping[str, Collection[str]]) -> dict[str, str]:
     """Return the value of each parameter in `choices`, or "" if it is missing. A parameter without choices accepts any
     text.
     """
-    given = {name: str(value).strip() for name, value in request.query_params.items()}
-    problems = [each for name, value in given.items() if (each := _problem(name, value, choices))]
+    params = {name: str(value).strip() for name, value in request.query_params.items()}
+    problems = [problem for name, value in params.items() if (problem := _check_param(name, value, choices))]
     if problems:
-        raise Refused("invalid", "The query asks for something that does not exist.", errors=problems)
-    return {name: given.get(name, "") for name in choices}
+        raise ApiError("invalid", "The query asks for something that does not exist.", errors=problems)
+    return {name: params.get(name, "") for name in choices}
 
 
-def size(text: str, *, default: int, limit: int) -> int:
+def parse_size(text: str, *, default: int, limit: int) -> int:
     """Return the number of items per page."""
     if not text:
         return default
     if not text.isascii() or not text.isdigit() or len(text) > 6 or not 1 <= int(text) <= limit:
-        raise Refused("invalid", errors=[Problem("size", "is not a page size", f"Write a number from 1 to {limit}.")])
+        raise ApiError("invalid", errors=[Problem("size", "is not a page size", f"Write a number from 1 to {limit}.")])
     return int(text)
 
 
-def turned(request: Request, cursor: str) -> str | None:
+def build_page_url(request: Request, cursor: str) -> str | None:
     """Return the URL of another page of this list, or None if there is no such page."""
     if not cursor:
         return None
-    kept = {name: values for name, values in request.query_params.lists() if name != "cursor"}
-    return f"{request.path}?{urlencode({**kept, 'cursor': cursor}, doseq=True)}"
+    params = {name: values for name, values in request.query_params.lists() if name != "cursor"}
+    return f"{request.path}?{urlencode({**params, 'cursor': cursor}, doseq=True)}"
 
 
-def _problem(name: str, value: str, choices: Mapping[str, Collection[str]]) -> Problem | None:
+def _check_param(name: str, value: str, choices: Mapping[str, Collection[str]]) -> Problem | None:
     if name not in choices:
         return Problem(name[:100], "is not supported here", f"Valid values: {', '.join(choices)}.")
     if len(value) > MAX_VALUE_LENGTH or not value.isprintable():

@@ -15,7 +15,7 @@ if TYPE_CHECKING:
 WINDOW_S = 60
 
 
-class PerCaller(BaseThrottle):
+class PerCallerThrottle(BaseThrottle):
     """Counts the requests of each personal token and each signed-in user, for a minute from the first one.
 
     Service tokens have no limit, because all instances of a system share one. The framework's own throttles store a

@@ -8,9 +8,9 @@ from rest_framework.request import Request
 from rest_framework.response import Response
 
 from api import shapes
-from api.endpoints import Endpoint, said
-from api.openapi_decorators import described
-from api.problems import Refused, read_only
+from api.endpoints import Endpoint, json_response
+from api.openapi_decorators import describe
+from api.problems import ApiError, read_only
 from registry import signing
 from registry.services.review import verification
 from registry.services.review.verification import Check
@@ -19,20 +19,20 @@ from registry.services.review.verification import Check
 class Verify(Endpoint):
     """Verify a document or release."""
 
-    @described(shapes.Verification, "not-found", operation_id="verify")
+    @describe(shapes.Verification, "not-found", operation_id="verify")
     def get(self, request: Request, digest: str) -> Response:
         """Verify all signatures for a content hash, a release hash or a release's ETag."""
-        found = verification.verify(verification.extract_hash(digest))
-        if not found.is_known:
-            raise Refused("not-found", "No review or release has this hash.")
-        return said(
+        verified = verification.verify(verification.extract_hash(digest))
+        if not verified.is_known:
+            raise ApiError("not-found", "No review or release has this hash.")
+        return json_response(
             shapes.Verification(
-                content_hash=found.content_hash,
-                genuine=found.is_genuine,
-                approved=found.is_approved,
-                reviews=[_review(each) for each in found.reviews],
-                releases=[_release(each) for each in found.releases],
-                page=reverse("verify", args=[found.content_hash]),
+                content_hash=verified.content_hash,
+                genuine=verified.is_genuine,
+                approved=verified.is_approved,
+                reviews=[_serialize_review(review) for review in verified.reviews],
+                releases=[_serialize_release(release) for release in verified.releases],
+                page=reverse("verify", args=[verified.content_hash]),
             )
         )
 
@@ -51,45 +51,45 @@ def keys(request: HttpRequest) -> JsonResponse:
     )
 
 
-def _review(found: verification.VerifiedReview) -> shapes.VerifiedReview:
-    review = found.review
+def _serialize_review(verified: verification.VerifiedReview) -> shapes.VerifiedReview:
+    review = verified.review
     return shapes.VerifiedReview(
         integration=review.integration.slug,
         version=review.revision.version,
         round=review.round,
         state=review.state,
-        genuine=found.is_genuine,
-        checks=_checks(found.checks),
+        genuine=verified.is_genuine,
+        checks=_serialize_checks(verified.checks),
         signatures=[
             shapes.VerifiedSignature(
-                role=each.sign_off.role,
-                name=each.sign_off.printed_name,
-                on_behalf_of=each.sign_off.on_behalf_of,
-                meaning=each.sign_off.meaning,
-                signed_at=each.sign_off.signed_at,
-                void_reason=each.sign_off.void_reason,
-                key_id=each.sign_off.key_id,
-                signature=each.sign_off.signature,
-                genuine=each.is_genuine,
-                checks=_checks(each.checks),
+                role=signature.sign_off.role,
+                name=signature.sign_off.printed_name,
+                on_behalf_of=signature.sign_off.on_behalf_of,
+                meaning=signature.sign_off.meaning,
+                signed_at=signature.sign_off.signed_at,
+                void_reason=signature.sign_off.void_reason,
+                key_id=signature.sign_off.key_id,
+                signature=signature.sign_off.signature,
+                genuine=signature.is_genuine,
+                checks=_serialize_checks(signature.checks),
             )
-            for each in found.sign_offs
+            for signature in verified.sign_offs
         ],
     )
 
 
-def _release(found: verification.VerifiedRelease) -> shapes.VerifiedRelease:
-    release = found.release
+def _serialize_release(verified: verification.VerifiedRelease) -> shapes.VerifiedRelease:
+    release = verified.release
     return shapes.VerifiedRelease(
         integration=release.integration.slug,
         environment=release.environment.slug,
         number=release.number,
         etag=release.etag,
-        in_force=found.is_in_force,
-        genuine=found.is_genuine,
-        checks=_checks(found.checks),
+        in_force=verified.is_in_force,
+        genuine=verified.is_genuine,
+        checks=_serialize_checks(verified.checks),
     )
 
 
-def _checks(checks: Iterable[Check]) -> list[shapes.Check]:
-    return [shapes.Check(text=each.text, holds=each.holds) for each in checks]
+def _serialize_checks(checks: Iterable[Check]) -> list[shapes.Check]:
+    return [shapes.Check(text=check.text, holds=check.holds) for check in checks]

@@ -5,7 +5,7 @@ from typing import Annotated, Any, Literal
 
 from pydantic import AwareDatetime, BaseModel, ConfigDict, Field, StringConstraints, model_validator
 
-Moment = Annotated[AwareDatetime, Field(ge=datetime(2000, 1, 1, tzinfo=UTC), lt=datetime(2100, 1, 1, tzinfo=UTC))]
+Timestamp = Annotated[AwareDatetime, Field(ge=datetime(2000, 1, 1, tzinfo=UTC), lt=datetime(2100, 1, 1, tzinfo=UTC))]
 Total = Annotated[int, Field(ge=0, le=2**53)]
 ReleaseNumber = Annotated[int, Field(ge=1, le=2**53)]
 Text = Annotated[str, StringConstraints(strict=True)]
@@ -192,7 +192,7 @@ class Keys(Shape):
     """The current key first, then retired ones."""
 
 
-FoundKind = Literal[
+HitKind = Literal[
     "integration",
     "contract",
     "operation",
@@ -235,7 +235,7 @@ class Hit(Shape):
 class Hits(Shape):
     """The results of one kind."""
 
-    kind: FoundKind
+    kind: HitKind
     """The kind of result."""
     count: int = Field(ge=1)
     """The number of results, or a lower bound if `is_bounded` is true."""
@@ -271,4 +271,4 @@ ReleaseKind = Literal[
 ]
 Uptake = Literal["on", "behind", "refused", "differs", "silent", "unknown"]
 Reason = Annotated[str, StringConstraints(strict=True, max_length=2_000)]
-Seen = Annotated[int | None, Field(default=None, ge=0, le=2**53)]
+SeenRelease = Annotated[int | None, Field(default=None, ge=0, le=2**53)]

@@ -19,83 +19,93 @@ from api.dead_letters import letters
 from api.live import instances, ofrep, release_checks, releases, renderings, rollouts, signed_settings, spring, xds
 from api.monitoring import alerts, badge, health, metrics, pacts, rendered_files, scenario_results, synthetic_checks
 
-register_converter(converters.Name, "name")
-register_converter(converters.Version, "version")
-register_converter(converters.Digest, "digest")
-register_converter(converters.Text, "text")
-register_converter(converters.Rest, "rest")
-register_converter(converters.Form, "form")
+register_converter(converters.SlugConverter, "name")
+register_converter(converters.VersionConverter, "version")
+register_converter(converters.DigestConverter, "digest")
+register_converter(converters.TextConverter, "text")
+register_converter(converters.RestConverter, "rest")
+register_converter(converters.ExtensionConverter, "form")
 
-ONE = "api/v1/integrations/<name:slug>"
-REVISION = f"{ONE}/revisions/<version:version>"
+INTEGRATION = "api/v1/integrations/<name:slug>"
+REVISION = f"{INTEGRATION}/revisions/<version:version>"
 
 urlpatterns = [
-    path("api/v1/settings", signed_settings.every, name="api-settings-all"),
+    path("api/v1/settings", signed_settings.all_settings, name="api-settings-all"),
     path("api/v1/settings/stream", signed_settings.stream, name="api-settings-stream"),
-    path("api/v1/settings/<name:slug>", signed_settings.one, name="api-settings"),
+    path("api/v1/settings/<name:slug>", signed_settings.integration_settings, name="api-settings"),
     path("api/v1/instances", instances.InstanceReports.as_view(), name="api-instances"),
-    path("api/v1/settings/<name:slug>/as/<name:dialect>", renderings.file, name="api-settings-as"),
+    path("api/v1/settings/<name:slug>/as/<name:dialect>", renderings.download, name="api-settings-as"),
     path("api/v1/settings/<name:slug>/as/<name:dialect>/losses", renderings.losses, name="api-settings-losses"),
     path("spring/<str:joined>.<form:form>", spring.file, name="spring-file"),
     path("spring/<str:label>/<str:joined>.<form:form>", spring.file, name="spring-file-of-label"),
     path("spring/<str:name>/<str:profiles>", spring.environment, name="spring"),
     path("spring/<str:name>/<str:profiles>/<path:label>", spring.environment, name="spring-of-label"),
-    path("spring/<rest:rest>", spring.nothing_here, name="spring-nothing"),
-    path("ofrep/v1/evaluate/flags", ofrep.All.as_view(), name="ofrep-flags"),
-    path("ofrep/v1/evaluate/flags/<path:key>", ofrep.One.as_view(), name="ofrep-flag"),
+    path("spring/<rest:rest>", spring.not_found, name="spring-nothing"),
+    path("ofrep/v1/evaluate/flags", ofrep.BulkEvaluation.as_view(), name="ofrep-flags"),
+    path("ofrep/v1/evaluate/flags/<path:key>", ofrep.SingleEvaluation.as_view(), name="ofrep-flag"),
     path("v3/discovery:clusters", xds.Discovery.as_view(), {"kind": "clusters"}, name="xds-clusters"),
     path("v3/discovery:routes", xds.Discovery.as_view(), {"kind": "routes"}, name="xds-routes"),
     path("api/v1/integrations", records.IntegrationList.as_view(), name="api-integrations"),
-    path(ONE, records.OneIntegration.as_view(), name="api-integration"),
-    path(f"{ONE}/revisions", records.RevisionList.as_view(), name="api-revisions"),
-    path(REVISION, records.OneRevision.as_view(), name="api-revision"),
+    path(INTEGRATION, records.IntegrationDetail.as_view(), name="api-integration"),
+    path(f"{INTEGRATION}/revisions", records.RevisionList.as_view(), name="api-revisions"),
+    path(REVISION, records.RevisionDetail.as_view(), name="api-revision"),
     path(f"{REVISION}/findings", records.RevisionFindings.as_view(), name="api-findings"),
     path(f"{REVISION}/submit", records.RevisionSubmit.as_view(), name="api-submit"),
     path(f"{REVISION}/restore", records.RevisionRestore.as_view(), name="api-restore"),
-    path(f"{ONE}/exports/<name:name>", exports.Export.as_view(), name="api-export"),
-    path(f"{ONE}/diff", records.Diff.as_view(), name="api-diff"),
-    path(f"{ONE}/descriptions", descriptions.DescriptionList.as_view(), name="api-descriptions"),
-    path(f"{ONE}/descriptions/<name:name>", descriptions.OneDescription.as_view(), name="api-description"),
-    path(f"{ONE}/sources", followed_sources.FollowedSourceList.as_view(), name="api-followed-sources"),
-    path(f"{ONE}/sources/<int:key>", followed_sources.OneFollowedSource.as_view(), name="api-followed-source"),
-    path(f"{ONE}/sources/<int:key>/read", followed_sources.ReadFollowedSource.as_view(), name="api-read-source"),
-    path(f"{ONE}/reviews", records.ReviewList.as_view(), name="api-reviews"),
-    path(f"{ONE}/releases", releases.ReleaseList.as_view(), name="api-releases"),
-    path(f"{ONE}/releases/roll-back", releases.RollBack.as_view(), name="api-roll-back"),
-    path(f"{ONE}/releases/promote", releases.Promote.as_view(), name="api-promote"),
-    path(f"{ONE}/can-release", release_checks.CanRelease.as_view(), name="api-can-release"),
-    path(f"{ONE}/can-retire", release_checks.CanRetire.as_view(), name="api-can-retire"),
-    path(f"{ONE}/scenario-results", scenario_results.ScenarioResultList.as_view(), name="api-scenario-results"),
-    path(f"{ONE}/rollouts", rollouts.RolloutList.as_view(), name="api-rollouts"),
-    path(f"{ONE}/rollouts/<int:key>", rollouts.OneRollout.as_view(), name="api-rollout"),
-    path(f"{ONE}/rollouts/<int:key>/complete", rollouts.CompleteRollout.as_view(), name="api-rollout-complete"),
-    path(f"{ONE}/rollouts/<int:key>/roll-back", rollouts.RollBackRollout.as_view(), name="api-rollout-roll-back"),
-    path(f"{ONE}/overrides", releases.OverrideList.as_view(), name="api-overrides"),
-    path(f"{ONE}/overrides/<int:key>/end", releases.EndOverride.as_view(), name="api-override-end"),
-    path(f"{ONE}/board", releases.Board.as_view(), name="api-board"),
-    path(f"{ONE}/monitoring/<name:rendering>", rendered_files.OneIntegrationRendered.as_view(), name="api-monitoring"),
+    path(f"{INTEGRATION}/exports/<name:name>", exports.Export.as_view(), name="api-export"),
+    path(f"{INTEGRATION}/diff", records.Diff.as_view(), name="api-diff"),
+    path(f"{INTEGRATION}/descriptions", descriptions.DescriptionList.as_view(), name="api-descriptions"),
+    path(f"{INTEGRATION}/descriptions/<name:name>", descriptions.DescriptionDetail.as_view(), name="api-description"),
+    path(f"{INTEGRATION}/sources", followed_sources.FollowedSourceList.as_view(), name="api-followed-sources"),
+    path(
+        f"{INTEGRATION}/sources/<int:key>", followed_sources.FollowedSourceDetail.as_view(), name="api-followed-source"
+    ),
+    path(
+        f"{INTEGRATION}/sources/<int:key>/read", followed_sources.ReadFollowedSource.as_view(), name="api-read-source"
+    ),
+    path(f"{INTEGRATION}/reviews", records.ReviewList.as_view(), name="api-reviews"),
+    path(f"{INTEGRATION}/releases", releases.ReleaseList.as_view(), name="api-releases"),
+    path(f"{INTEGRATION}/releases/roll-back", releases.RollBack.as_view(), name="api-roll-back"),
+    path(f"{INTEGRATION}/releases/promote", releases.Promote.as_view(), name="api-promote"),
+    path(f"{INTEGRATION}/can-release", release_checks.CanRelease.as_view(), name="api-can-release"),
+    path(f"{INTEGRATION}/can-retire", release_checks.CanRetire.as_view(), name="api-can-retire"),
+    path(f"{INTEGRATION}/scenario-results", scenario_results.ScenarioResultList.as_view(), name="api-scenario-results"),
+    path(f"{INTEGRATION}/rollouts", rollouts.RolloutList.as_view(), name="api-rollouts"),
+    path(f"{INTEGRATION}/rollouts/<int:key>", rollouts.RolloutDetail.as_view(), name="api-rollout"),
+    path(f"{INTEGRATION}/rollouts/<int:key>/complete", rollouts.CompleteRollout.as_view(), name="api-rollout-complete"),
+    path(
+        f"{INTEGRATION}/rollouts/<int:key>/roll-back", rollouts.RollBackRollout.as_view(), name="api-rollout-roll-back"
+    ),
+    path(f"{INTEGRATION}/overrides", releases.OverrideList.as_view(), name="api-overrides"),
+    path(f"{INTEGRATION}/overrides/<int:key>/end", releases.EndOverride.as_view(), name="api-override-end"),
+    path(f"{INTEGRATION}/board", releases.Board.as_view(), name="api-board"),
+    path(
+        f"{INTEGRATION}/monitoring/<name:rendering>",
+        rendered_files.IntegrationMonitoringFile.as_view(),
+        name="api-monitoring",
+    ),
     path(
         "api/v1/monitoring/<name:rendering>",
-        rendered_files.EveryIntegrationRendered.as_view(),
+        rendered_files.CombinedMonitoringFile.as_view(),
         name="api-monitoring-all",
     ),
-    path(f"{ONE}/pacts", pacts.PactList.as_view(), name="api-pacts"),
-    path(f"{ONE}/pacts/<name:consumer>/<name:provider>", pacts.OnePact.as_view(), name="api-pact"),
-    path(f"{ONE}/badges/<name:environment>.svg", badge.badge, name="api-badge"),
-    path(f"{ONE}/synthetic-checks", synthetic_checks.SyntheticCheckList.as_view(), name="api-synthetic-checks"),
+    path(f"{INTEGRATION}/pacts", pacts.PactList.as_view(), name="api-pacts"),
+    path(f"{INTEGRATION}/pacts/<name:consumer>/<name:provider>", pacts.PactDetail.as_view(), name="api-pact"),
+    path(f"{INTEGRATION}/badges/<name:environment>.svg", badge.badge, name="api-badge"),
+    path(f"{INTEGRATION}/synthetic-checks", synthetic_checks.SyntheticCheckList.as_view(), name="api-synthetic-checks"),
     path(
-        f"{ONE}/synthetic-checks/<name:environment>/<name:contract>",
-        synthetic_checks.OneSyntheticCheck.as_view(),
+        f"{INTEGRATION}/synthetic-checks/<name:environment>/<name:contract>",
+        synthetic_checks.SyntheticCheckDetail.as_view(),
         name="api-synthetic-check",
     ),
     path("api/v1/dead-letters", letters.SourceList.as_view(), name="api-dead-letters"),
     path("api/v1/dead-letters/resolved", letters.ResolvedReports.as_view(), name="api-dead-letters-resolved"),
     path("api/v1/dead-letters/<int:key>/letters", letters.LetterList.as_view(), name="api-letters"),
     path("api/v1/dead-letters/<int:key>/redrives", letters.RedriveList.as_view(), name="api-redrives"),
-    path("api/v1/dead-letters/letters/<int:key>", letters.OneLetter.as_view(), name="api-letter"),
-    path("api/v1/redrives/<int:key>", letters.OneRedrive.as_view(), name="api-redrive"),
+    path("api/v1/dead-letters/letters/<int:key>", letters.LetterDetail.as_view(), name="api-letter"),
+    path("api/v1/redrives/<int:key>", letters.RedriveDetail.as_view(), name="api-redrive"),
     path("api/v1/alerts", alerts.AlertWebhook.as_view(), name="api-alerts"),
-    path(f"{ONE}/alerts", alerts.AlertList.as_view(), name="api-integration-alerts"),
+    path(f"{INTEGRATION}/alerts", alerts.AlertList.as_view(), name="api-integration-alerts"),
     path("api/v1/findings", findings.LandscapeFindings.as_view(), name="api-landscape-findings"),
     path("api/v1/search", search.Search.as_view(), name="api-search"),
     path("api/v1/import", imports.Import.as_view(), name="api-import"),
@@ -105,9 +115,9 @@ urlpatterns = [
     path("api/v1/systems", entries.SystemList.as_view(), name="api-systems"),
     path("api/v1/teams", entries.TeamList.as_view(), name="api-teams"),
     path("api/v1/topics", topics.TopicList.as_view(), name="api-topics"),
-    path("api/v1/topics/<text:topic>", topics.OneTopic.as_view(), name="api-topic"),
+    path("api/v1/topics/<text:topic>", topics.TopicDetail.as_view(), name="api-topic"),
     path("api/v1/events", topics.EventList.as_view(), name="api-events"),
-    path("api/v1/events/<text:event>", topics.OneEvent.as_view(), name="api-event"),
+    path("api/v1/events/<text:event>", topics.EventDetail.as_view(), name="api-event"),
     path("api/v1/environments", entries.EnvironmentList.as_view(), name="api-environments"),
     path("api/v1/verify/<digest:digest>", review.Verify.as_view(), name="api-verify"),
     path("api/v1/keys", review.keys, name="api-keys"),
@@ -115,9 +125,9 @@ urlpatterns = [
     path("api/schema/", openapi.document, name="api-schema"),
     path("api/docs/", openapi.swagger, name="api-docs"),
     path("api/redoc/", openapi.redoc, name="api-redoc"),
-    path("api/problems/<slug:name>", problems.page, name="api-problem"),
-    path("api/<rest:rest>", problems.nothing_here, name="api-nothing"),
-    path("metrics", metrics.page, name="metrics"),
+    path("api/problems/<slug:name>", problems.problem_page, name="api-problem"),
+    path("api/<rest:rest>", problems.not_found, name="api-nothing"),
+    path("metrics", metrics.metrics, name="metrics"),
     path("healthz/live", health.live, name="health-live"),
     path("healthz/ready", health.ready, name="health-ready"),
 ]

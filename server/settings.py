@@ -67,8 +67,8 @@ INSTALLED_APPS = [
 MIDDLEWARE = [
     "server.middleware.RequestLine",
     "server.middleware.SecurityHeaders",
-    "api.monitoring.metrics.CountedRequests",
-    "api.problems.ProblemsUnderApi",
+    "api.monitoring.metrics.RequestMetricsMiddleware",
+    "api.problems.ProblemMiddleware",
     "django_htmx.middleware.HtmxMiddleware",
     "django.middleware.security.SecurityMiddleware",
     "whitenoise.middleware.WhiteNoiseMiddleware",
@@ -248,7 +248,7 @@ REST_FRAMEWORK: dict[str, Any] = {
         "rest_framework.authentication.SessionAuthentication",
     ],
     "DEFAULT_PERMISSION_CLASSES": ["rest_framework.permissions.IsAuthenticated"],
-    "DEFAULT_THROTTLE_CLASSES": ["api.rate_limit.PerCaller"],
+    "DEFAULT_THROTTLE_CLASSES": ["api.rate_limit.PerCallerThrottle"],
     "DEFAULT_RENDERER_CLASSES": ["api.bodies.VisibleJson"],
     "DEFAULT_PARSER_CLASSES": ["rest_framework.parsers.JSONParser"],
     "EXCEPTION_HANDLER": "api.exceptions.handler",
@@ -269,10 +269,10 @@ SPECTACULAR_SETTINGS: dict[str, Any] = {
         "name": {"type": "string", "description": "The integration's name in addresses."},
         "version": {"type": "string", "description": "A version such as 1.0, or `draft`, or `in-force`."},
     },
-    "PREPROCESSING_HOOKS": ["api.openapi.with_plain_views"],
+    "PREPROCESSING_HOOKS": ["api.openapi.add_plain_views"],
     "POSTPROCESSING_HOOKS": [
         "drf_spectacular.hooks.postprocess_schema_enum_id_removal",
-        "api.openapi.finished",
+        "api.openapi.postprocess_schema",
     ],
 }
 # By default, /metrics only answers this machine. Set METRICS_TOKEN, or METRICS_OPEN if only Prometheus can reach it.

@@ -11,18 +11,18 @@ from rest_framework.request import Request
 from rest_framework.response import Response
 
 from api import query_params
-from api.auth import person
+from api.auth import get_person
 from api.authoring import imports
 from api.authoring.exports import FormatFromPath
-from api.endpoints import Endpoint, integration, named, said, url
-from api.openapi_decorators import described, query
+from api.endpoints import Endpoint, build_integration_url, get_integration, get_version, json_response
+from api.openapi_decorators import describe, query_parameter
 from api.shapes import Shape
 from registry import permissions
 from registry.importers import Folder
 from registry.models import Description, Revision
 from registry.services.authoring import description_updates, descriptions, uploads, verdicts
 
-VERSION = query("version", "A version such as 1.0, `draft` or `in-force`. Default: the newest")
+VERSION = query_parameter("version", "A version such as 1.0, `draft` or `in-force`. Default: the newest")
 
 
 class ApiDescription(Shape):
@@ -75,12 +75,14 @@ class DescriptionFile(RootModel[str]):
 class DescriptionList(Endpoint):
     """API descriptions of an integration."""
 
-    @described(ApiDescriptions, "not-found", "invalid", parameters=(VERSION,), operation_id="list_descriptions")
+    @describe(ApiDescriptions, "not-found", "invalid", parameters=(VERSION,), operation_id="list_descriptions")
     def get(self, request: Request, slug: str) -> Response:
         """List the API descriptions of a version."""
-        return said(_listed(_revision(slug, query_params.of(request, {"version": ()})["version"])))
+        return json_response(
+            _serialize_descriptions(_get_revision(slug, query_params.parse(request, {"version": ()})["version"]))
+        )
 
-    @described(
+    @describe(
         DescriptionUpdate,
         "not-found",
         "conflict",
@@ -91,71 +93,79 @@ class DescriptionList(Endpoint):
         parameters=(
             imports.FILENAME,
             imports.MAIN,
-            query(
+            query_parameter(
                 "contract", "The contract to update. Default: the one with the same name or operations, or a new one"
             ),
-            query("only", "Tags, path prefixes or channels, separated by commas. Default: those of the last import"),
+            query_parameter(
+                "only", "Tags, path prefixes or channels, separated by commas. Default: those of the last import"
+            ),
         ),
         operation_id="update_description",
     )
     def post(self, request: Request, slug: str) -> Response:
         """Send an API description as a file or zip archive. If it has changed, the change is saved to a draft."""
-        by, owner = person(request), integration(slug)
+        by, owner = get_person(request), get_integration(slug)
         permissions.require_writer(by, owner)
-        wanted = query_params.of(request, {"filename": (), "main": (), "contract": (), "only": ()})
-        with uploads.convert_errors(wanted["filename"]):
-            folder = Folder.from_upload(imports.file_in(request), wanted["filename"])
+        params = query_params.parse(request, {"filename": (), "main": (), "contract": (), "only": ()})
+        with uploads.convert_errors(params["filename"]):
+            folder = Folder.from_upload(imports.read_file(request), params["filename"])
         selection = description_updates.Selection(
-            wanted["contract"], uploads.split_selection(wanted["only"]), wanted["main"]
+            params["contract"], uploads.split_selection(params["only"]), params["main"]
         )
         draft = description_updates.apply(owner, description_updates.read(owner, folder, selection), by=by)
-        return said(DescriptionUpdate(**dict(_listed(draft or _revision(slug, ""))), changed=draft is not None))
+        return json_response(
+            DescriptionUpdate(
+                **dict(_serialize_descriptions(draft or _get_revision(slug, ""))), changed=draft is not None
+            )
+        )
 
 
-class OneDescription(Endpoint):
+class DescriptionDetail(Endpoint):
     """The files of an API description."""
 
     content_negotiation_class = FormatFromPath
 
-    @described(
+    @describe(
         DescriptionFile,
         "not-found",
         "invalid",
-        parameters=(VERSION, query("file", "The path of one of its files")),
+        parameters=(VERSION, query_parameter("file", "The path of one of its files")),
         media_types=imports.TYPES[:1],
         operation_id="download_description",
     )
     def get(self, request: Request, slug: str, name: str) -> FileResponse:
         """Download a description byte for byte as it was imported. Several files come as a zip archive."""
-        wanted = query_params.of(request, {"version": (), "file": ()})
-        kept = get_object_or_404(Description.objects.for_revision(_revision(slug, wanted["version"])), name=name)
-        file = descriptions.get_file(kept, wanted["file"])
+        params = query_params.parse(request, {"version": (), "file": ()})
+        description = get_object_or_404(
+            Description.objects.for_revision(_get_revision(slug, params["version"])), name=name
+        )
+        file = descriptions.get_file(description, params["file"])
         if file is None:
             raise Http404
         return FileResponse(io.BytesIO(file[1]), as_attachment=True, filename=file[0], content_type=imports.TYPES[0])
 
 
-def _revision(slug: str, version: str) -> Revision:
-    owner = integration(slug)
-    revision = named(owner, version).revision if version else owner.current
+def _get_revision(slug: str, version: str) -> Revision:
+    owner = get_integration(slug)
+    revision = get_version(owner, version).revision if version else owner.current
     assert revision is not None
     revision.integration = owner
     return revision
 
 
-def _listed(revision: Revision) -> ApiDescriptions:
+def _serialize_descriptions(revision: Revision) -> ApiDescriptions:
     items = [
         ApiDescription(
-            name=each.name,
-            title=each.title,
-            format=each.format,
-            files=each.paths,
-            sha256=each.sha256,
-            notes=each.notes,
-            saved_at=each.saved_at,
-            url=f"{url(revision.integration.slug)}/descriptions/{each.name}?version={revision.version}",
+            name=description.name,
+            title=description.title,
+            format=description.format,
+            files=description.paths,
+            sha256=description.sha256,
+            notes=description.notes,
+            saved_at=description.saved_at,
+            url=f"{build_integration_url(revision.integration.slug)}/descriptions/{description.name}?version={revision.version}",
         )
-        for each in Description.objects.for_revision(revision)
+        for description in Description.objects.for_revision(revision)
     ]
     verdict = verdicts.Verdict() if revision.approved_at else verdicts.judge_draft(revision.based_on, revision)
     not_compared = [f"Not compared: {sentence}" for sentence in verdict.not_compared]

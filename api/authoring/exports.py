@@ -13,17 +13,19 @@ from rest_framework.renderers import BaseRenderer
 from rest_framework.request import Request
 
 from api import etags, query_params
-from api.endpoints import Endpoint, integration, named
-from api.openapi_decorators import ETAG, IF_NONE_MATCH, described, query
-from api.problems import Refused
+from api.endpoints import Endpoint, get_integration, get_version
+from api.openapi_decorators import ETAG, IF_NONE_MATCH, describe, query_parameter
+from api.problems import ApiError
 from registry import exporters
 from registry.services.authoring import exports
 
-NAMES = [each.name for each in exporters.EXPORTERS]
+NAMES = [exporter.name for exporter in exporters.EXPORTERS]
 PARAMETERS = (
     OpenApiParameter("name", OpenApiTypes.STR, "path", enum=NAMES, description="The format"),
-    query("version", "A version such as 1.2, or draft or in-force. Default: the one in force, or else the draft"),
-    query("contract", "For openapi, proto and graphql: the name of one contract"),
+    query_parameter(
+        "version", "A version such as 1.2, or draft or in-force. Default: the one in force, or else the draft"
+    ),
+    query_parameter("contract", "For openapi, proto and graphql: the name of one contract"),
     IF_NONE_MATCH,
     ETAG,
 )
@@ -48,13 +50,13 @@ class Export(Endpoint):
 
     content_negotiation_class = FormatFromPath
 
-    @described(
+    @describe(
         ExportedFile,
         "not-found",
         "invalid",
         "conflict",
         parameters=PARAMETERS,
-        media_types=tuple(dict.fromkeys(each.media_type for each in exporters.EXPORTERS)),
+        media_types=tuple(dict.fromkeys(exporter.media_type for exporter in exporters.EXPORTERS)),
         not_modified=True,
         operation_id="get_export",
     )
@@ -62,14 +64,14 @@ class Export(Endpoint):
         """Export a version. Anything that the record doesn't state is left out."""
         exporter = exporters.find(name)
         if exporter is None:
-            raise Refused("not-found", "There is no such export.", fix=f"Valid values: {', '.join(NAMES)}.")
-        owner, asked = integration(slug), query_params.of(request, {"version": (), "contract": ()})
-        version = named(owner, asked["version"] or ("in-force" if owner.in_force_id else "draft"))
-        file = exports.build_download(version, exporter, asked["contract"])
+            raise ApiError("not-found", "There is no such export.", fix=f"Valid values: {', '.join(NAMES)}.")
+        owner, params = get_integration(slug), query_params.parse(request, {"version": (), "contract": ()})
+        version = get_version(owner, params["version"] or ("in-force" if owner.in_force_id else "draft"))
+        file = exports.build_download(version, exporter, params["contract"])
         if file is None:
             fix = "The Exports tab of the integration lists its files."
-            raise Refused("not-found", f"Version {version} has no content for this file.", fix=fix)
-        caching = {"ETag": f'"{hashlib.sha256(file.content).hexdigest()}"', "Cache-Control": "private, no-cache"}
-        if etags.unchanged(request.headers.get("If-None-Match"), caching["ETag"]):
-            return HttpResponse(status=304, headers=caching)
-        return HttpResponse(file.content, headers=file.headers | caching)
+            raise ApiError("not-found", f"Version {version} has no content for this file.", fix=fix)
+        cache_headers = {"ETag": f'"{hashlib.sha256(file.content).hexdigest()}"', "Cache-Control": "private, no-cache"}
+        if etags.is_unchanged(request.headers.get("If-None-Match"), cache_headers["ETag"]):
+            return HttpResponse(status=304, headers=cache_headers)
+        return HttpResponse(file.content, headers=file.headers | cache_headers)

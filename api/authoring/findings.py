@@ -7,8 +7,8 @@ from rest_framework.response import Response
 
 from api import query_params
 from api.authoring import shapes
-from api.endpoints import Endpoint, said
-from api.openapi_decorators import PLACE_HELP, described, query
+from api.endpoints import Endpoint, json_response
+from api.openapi_decorators import PAGING_HELP, describe, query_parameter
 from registry.models import Survey, SurveyFinding, paginate
 from registry.rules import CROSS_RULES
 
@@ -21,37 +21,37 @@ FILTERS: dict[str, tuple[str, ...]] = {
 HELP = {
     "rule": "The code of a rule.",
     "severity": "The severity. Findings across integrations have no errors.",
-    **PLACE_HELP,
+    **PAGING_HELP,
 }
 
 
 class LandscapeFindings(Endpoint):
     """Findings across integrations."""
 
-    @described(
+    @describe(
         shapes.LandscapeFindings,
         "invalid",
-        parameters=tuple(query(name, HELP[name], FILTERS[name]) for name in FILTERS),
+        parameters=tuple(query_parameter(name, HELP[name], FILTERS[name]) for name in FILTERS),
         operation_id="list_landscape_findings",
     )
     def get(self, request: Request) -> Response:
         """List findings across integrations, the most severe first. Each finding is listed once."""
-        wanted = query_params.of(request, FILTERS)
-        cursor, size = wanted.pop("cursor"), query_params.size(wanted.pop("size"), default=50, limit=200)
-        page = paginate(SurveyFinding.objects.listing(**wanted), order="id", cursor=cursor, size=size)
+        params = query_params.parse(request, FILTERS)
+        cursor, size = params.pop("cursor"), query_params.parse_size(params.pop("size"), default=50, limit=200)
+        page = paginate(SurveyFinding.objects.listing(**params), order="id", cursor=cursor, size=size)
         survey = Survey.objects.first()
-        return said(
+        return json_response(
             shapes.LandscapeFindings(
                 taken_at=survey and survey.taken_at,
-                items=[_shape(each) for each in page.rows],
-                next=query_params.turned(request, page.next),
-                previous=query_params.turned(request, page.previous),
+                items=[_serialize_finding(row) for row in page.rows],
+                next=query_params.build_page_url(request, page.next),
+                previous=query_params.build_page_url(request, page.previous),
             )
         )
 
 
-def _shape(row: SurveyFinding) -> shapes.LandscapeFinding:
-    told = {name: getattr(row, name) for name in ("code", "severity", "message", "fix")}
+def _serialize_finding(row: SurveyFinding) -> shapes.LandscapeFinding:
+    fields = {name: getattr(row, name) for name in ("code", "severity", "message", "fix")}
     return shapes.LandscapeFinding.model_validate(
-        {**told, **asdict(row.here), "others": [asdict(each) for each in row.others]}
+        {**fields, **asdict(row.here), "others": [asdict(other) for other in row.others]}
     )

@@ -9,9 +9,9 @@ from rest_framework.request import Request
 from rest_framework.response import Response
 
 from api import bodies
-from api.auth import person
-from api.endpoints import Endpoint, integration, said
-from api.openapi_decorators import described
+from api.auth import get_person
+from api.endpoints import Endpoint, get_integration, json_response
+from api.openapi_decorators import describe
 from api.shapes import Shape, Text
 from registry import models, permissions
 from registry.services.authoring import followed_sources
@@ -63,12 +63,16 @@ class FollowedSources(Shape):
 class FollowedSourceList(Endpoint):
     """Sources of an integration."""
 
-    @described(FollowedSources, "not-found", operation_id="list_followed_sources")
+    @describe(FollowedSources, "not-found", operation_id="list_followed_sources")
     def get(self, request: Request, slug: str) -> Response:
         """List the sources that an integration follows."""
-        return said(FollowedSources(items=[_shape(each) for each in integration(slug).followed_sources.all()]))
+        return json_response(
+            FollowedSources(
+                items=[_serialize_source(source) for source in get_integration(slug).followed_sources.all()]
+            )
+        )
 
-    @described(
+    @describe(
         FollowedSource,
         "malformed",
         "not-found",
@@ -81,36 +85,36 @@ class FollowedSourceList(Endpoint):
     )
     def post(self, request: Request, slug: str) -> Response:
         """Read a source and follow it. If the address is already followed, its settings and credential are replaced."""
-        by, owner = person(request), integration(slug)
+        by, owner = get_person(request), get_integration(slug)
         permissions.require_writer(by, owner)
-        asks = bodies.shaped(request, NewFollowedSource)
-        selection = Selection(asks.contract, tuple(asks.only), asks.main_file)
+        body = bodies.parse_body(request, NewFollowedSource)
+        selection = Selection(body.contract, tuple(body.only), body.main_file)
         source = followed_sources.follow(
-            owner, url=asks.url, credential=asks.credential, schedule=asks.schedule, selection=selection, by=by
+            owner, url=body.url, credential=body.credential, schedule=body.schedule, selection=selection, by=by
         )
-        return said(_shape(source))
+        return json_response(_serialize_source(source))
 
 
-class OneFollowedSource(Endpoint):
+class FollowedSourceDetail(Endpoint):
     """A source."""
 
-    @described(FollowedSource, "not-found", operation_id="unfollow_source")
+    @describe(FollowedSource, "not-found", operation_id="unfollow_source")
     def delete(self, request: Request, slug: str, key: int) -> Response:
         """Stop following a source. What was imported from it stays."""
-        source = get_object_or_404(integration(slug).followed_sources, pk=key)
-        followed_sources.unfollow(source, by=person(request))
-        return said(_shape(source))
+        source = get_object_or_404(get_integration(slug).followed_sources, pk=key)
+        followed_sources.unfollow(source, by=get_person(request))
+        return json_response(_serialize_source(source))
 
 
 class ReadFollowedSource(Endpoint):
     """Read a source."""
 
-    @described(FollowedSource, "not-found", operation_id="read_source")
+    @describe(FollowedSource, "not-found", operation_id="read_source")
     def post(self, request: Request, slug: str, key: int) -> Response:
         """Read a source now. A change is saved to a draft. The request has no body."""
-        source = get_object_or_404(integration(slug).followed_sources, pk=key)
-        return said(_shape(followed_sources.read_now(source, by=person(request))))
+        source = get_object_or_404(get_integration(slug).followed_sources, pk=key)
+        return json_response(_serialize_source(followed_sources.read_now(source, by=get_person(request))))
 
 
-def _shape(source: models.FollowedSource) -> FollowedSource:
+def _serialize_source(source: models.FollowedSource) -> FollowedSource:
     return FollowedSource.model_validate({name: getattr(source, name) for name in FollowedSource.model_fields})

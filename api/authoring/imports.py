@@ -7,15 +7,15 @@ from rest_framework.response import Response
 
 from api import bodies, query_params
 from api.authoring import shapes
-from api.endpoints import Endpoint, said
-from api.openapi_decorators import described, query
-from api.problems import Refused
+from api.endpoints import Endpoint, json_response
+from api.openapi_decorators import describe, query_parameter
+from api.problems import ApiError
 from registry.errors import Invalid
 from registry.importers import IMPORTERS, MAX_FILE_SIZE, ImportOptions, Note
 from registry.services.authoring import uploads
 
-FORMATS = tuple(each.name for each in IMPORTERS)
-FORMS = ("multipart/form-data", "application/x-www-form-urlencoded", "")
+FORMATS = tuple(importer.name for importer in IMPORTERS)
+FORM_TYPES = ("multipart/form-data", "application/x-www-form-urlencoded", "")
 """Content types of forms, whose body isn't the file itself."""
 TYPES = (
     "application/octet-stream",
@@ -25,20 +25,20 @@ TYPES = (
     "text/markdown",
     "application/zip",
 )
-FILENAME = query("filename", "The file's name. Its extension helps to detect the format.")
-MAIN = query("main", "For a zip archive: the file to start from. Default: all descriptions in it")
+FILENAME = query_parameter("filename", "The file's name. Its extension helps to detect the format.")
+MAIN = query_parameter("main", "For a zip archive: the file to start from. Default: all descriptions in it")
 PARAMETERS = (
     FILENAME,
     MAIN,
-    query("as", "The file's format. Default: detected automatically", FORMATS),
-    query("only", "Tags, path prefixes or channels to import, separated by commas. Default: all"),
+    query_parameter("as", "The file's format. Default: detected automatically", FORMATS),
+    query_parameter("only", "Tags, path prefixes or channels to import, separated by commas. Default: all"),
 )
 
 
 class Import(Endpoint):
     """Import a file."""
 
-    @described(
+    @describe(
         shapes.ImportedFile,
         "malformed",
         "too-large",
@@ -55,35 +55,37 @@ class Import(Endpoint):
         Send the file, or a zip archive of several, as the request body. You can use the returned document to create
         an integration or to update a draft.
         """
-        wanted = query_params.of(request, {"filename": (), "as": FORMATS, "only": (), "main": ()})
-        options = ImportOptions(only=uploads.split_selection(wanted["only"]), main=wanted["main"])
-        content = file_in(request)
+        params = query_params.parse(request, {"filename": (), "as": FORMATS, "only": (), "main": ()})
+        options = ImportOptions(only=uploads.split_selection(params["only"]), main=params["main"])
+        content = read_file(request)
         try:
-            found = uploads.read(bodies.in_utf8(request._request, content), wanted["filename"], wanted["as"], options)
-        except Invalid as broken:
-            raise Refused("malformed", "The file cannot be read.", errors=broken.problems) from None
-        return said(
+            imported = uploads.read(
+                bodies.to_utf8(request._request, content), params["filename"], params["as"], options
+            )
+        except Invalid as error:
+            raise ApiError("malformed", "The file cannot be read.", errors=error.problems) from None
+        return json_response(
             shapes.ImportedFile(
-                format=found.format,
-                title=found.title,
+                format=imported.format,
+                title=imported.title,
                 sha256=uploads.compute_digest(content),
-                document=found.document,
-                understood=[note_shape(each) for each in found.understood],
-                left_out=[note_shape(each) for each in found.left_out],
-                groups=[shapes.ImportGroup(name=each.name, count=each.count) for each in found.groups],
+                document=imported.document,
+                understood=[serialize_note(note) for note in imported.understood],
+                left_out=[serialize_note(note) for note in imported.left_out],
+                groups=[shapes.ImportGroup(name=group.name, count=group.count) for group in imported.groups],
             )
         )
 
 
-def file_in(request: Request) -> bytes:
+def read_file(request: Request) -> bytes:
     """Return the file in the body, which may be larger than other bodies."""
-    plain: HttpRequest = request._request
-    if plain.content_type in FORMS:
-        raise Refused("unsupported-type", fix=f"Send the file itself, as {TYPES[0]} or {TYPES[1]}.")
-    return bodies.content(plain, MAX_FILE_SIZE)
+    http_request: HttpRequest = request._request
+    if http_request.content_type in FORM_TYPES:
+        raise ApiError("unsupported-type", fix=f"Send the file itself, as {TYPES[0]} or {TYPES[1]}.")
+    return bodies.read_content(http_request, MAX_FILE_SIZE)
 
 
-def note_shape(note: Note) -> shapes.ImportNote:
+def serialize_note(note: Note) -> shapes.ImportNote:
     return shapes.ImportNote(
         file=note.file,
         line=note.line,

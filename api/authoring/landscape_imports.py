@@ -7,10 +7,10 @@ from rest_framework.request import Request
 from rest_framework.response import Response
 
 from api import bodies, query_params
-from api.auth import person
+from api.auth import get_person
 from api.authoring import imports
-from api.endpoints import Endpoint, said
-from api.openapi_decorators import described, query
+from api.endpoints import Endpoint, json_response
+from api.openapi_decorators import describe, query_parameter
 from api.shapes import Shape
 from registry import permissions
 from registry.services.authoring import landscape_imports
@@ -49,30 +49,31 @@ class ImportedLandscape(Shape):
 class LandscapeImport(Endpoint):
     """Import a landscape."""
 
-    @described(
+    @describe(
         ImportedLandscape,
         "malformed",
         "too-large",
         "unsupported-type",
         "invalid",
         request=dict.fromkeys((imports.TYPES[0], "text/csv", "application/yaml"), OpenApiTypes.BINARY),
-        parameters=(imports.FILENAME, query("apply", "Whether to save the result. Default: false", BOOLEANS)),
+        parameters=(imports.FILENAME, query_parameter("apply", "Whether to save the result. Default: false", BOOLEANS)),
         operation_id="import_landscape",
     )
     def post(self, request: Request) -> Response:
         """Read a CSV file, an Excel workbook, a Backstage catalog or a zip archive of these, and create what is new."""
-        by = person(request)
+        by = get_person(request)
         permissions.require_landscape_importer(by)
-        wanted = query_params.of(request, {"filename": (), "apply": BOOLEANS})
+        params = query_params.parse(request, {"filename": (), "apply": BOOLEANS})
         plan = landscape_imports.build_plan(
-            bodies.in_utf8(request._request, imports.file_in(request)), wanted["filename"], by=by
+            bodies.to_utf8(request._request, imports.read_file(request)), params["filename"], by=by
         )
-        if applied := wanted["apply"] == "true":
+        if applied := params["apply"] == "true":
             landscape_imports.apply(plan, by=by)
         teams, systems, integrations = (
-            [LandscapeItem(**asdict(each)) for each in items] for items in (plan.teams, plan.systems, plan.integrations)
+            [LandscapeItem(**asdict(entry)) for entry in items]
+            for items in (plan.teams, plan.systems, plan.integrations)
         )
-        return said(
+        return json_response(
             ImportedLandscape(
                 applied=applied, teams=teams, systems=systems, integrations=integrations, notes=plan.notes
             )

@@ -7,11 +7,11 @@ from rest_framework.request import Request
 from rest_framework.response import Response
 
 from api import bodies
-from api.auth import person
+from api.auth import get_person
 from api.authoring import records
 from api.authoring.shapes import Difference
-from api.endpoints import Endpoint, said
-from api.openapi_decorators import described
+from api.endpoints import Endpoint, json_response
+from api.openapi_decorators import describe
 from api.shapes import Shape, Text
 from registry import permissions
 from registry.models import to_version
@@ -103,41 +103,50 @@ class Plan(Endpoint):
 
     saves_nothing = True
 
-    @described(RecordPlan, *PROBLEMS, request=RecordFiles, operation_id="plan_records")
+    @describe(RecordPlan, *PROBLEMS, request=RecordFiles, operation_id="plan_records")
     def post(self, request: Request) -> Response:
         """Check design records with all rules, and compare them with the registry. Nothing is saved."""
-        asks = bodies.shaped(request, RecordFiles, max_size=MAX_BODY_SIZE)
-        return said(RecordPlan(items=[_shape(each) for each in plans.build_plan(_request(asks), by=person(request))]))
+        body = bodies.parse_body(request, RecordFiles, max_size=MAX_BODY_SIZE)
+        return json_response(
+            RecordPlan(
+                items=[
+                    _serialize_step(step)
+                    for step in plans.build_plan(_build_plan_request(body), by=get_person(request))
+                ]
+            )
+        )
 
 
 class Apply(Endpoint):
     """Apply files."""
 
-    @described(RecordPlan, *PROBLEMS, "conflict", request=RecordFilesToApply, operation_id="apply_records")
+    @describe(RecordPlan, *PROBLEMS, "conflict", request=RecordFilesToApply, operation_id="apply_records")
     def post(self, request: Request) -> Response:
         """Save design records to drafts, and submit them if requested: all files, or none. Returns what was done."""
-        permissions.require_importer(person(request))
-        asks = bodies.shaped(request, RecordFilesToApply, max_size=MAX_BODY_SIZE)
-        steps = applying.apply(_request(asks), states=asks.states, change_note=asks.change_note, by=person(request))
-        return said(RecordPlan(items=[_shape(each) for each in steps]))
+        permissions.require_importer(get_person(request))
+        body = bodies.parse_body(request, RecordFilesToApply, max_size=MAX_BODY_SIZE)
+        steps = applying.apply(
+            _build_plan_request(body), states=body.states, change_note=body.change_note, by=get_person(request)
+        )
+        return json_response(RecordPlan(items=[_serialize_step(step) for step in steps]))
 
 
-def _request(asks: RecordFiles) -> plans.PlanRequest:
-    return plans.PlanRequest(asks.files, asks.house_rules, asks.submit, asks.force)
+def _build_plan_request(body: RecordFiles) -> plans.PlanRequest:
+    return plans.PlanRequest(body.files, body.house_rules, body.submit, body.force)
 
 
-def _shape(step: plans.Step) -> PlanStep:
+def _serialize_step(step: plans.Step) -> PlanStep:
     findings = [
         FileFinding(
             line=line,
-            code=each.code,
-            severity=each.severity.value,
-            path=each.path,
-            message=each.message,
-            fix=each.fix,
-            justification=step.justifications.get(each.key, ""),
+            code=finding.code,
+            severity=finding.severity.value,
+            path=finding.path,
+            message=finding.message,
+            fix=finding.fix,
+            justification=step.justifications.get(finding.key, ""),
         )
-        for line, each in step.findings
+        for line, finding in step.findings
     ]
     old = to_version(step.current) if step.current else None
     in_force = step.current.integration.in_force if step.current else None
@@ -146,7 +155,7 @@ def _shape(step: plans.Step) -> PlanStep:
         record = step.file.record
         verdict = verdicts.judge_records(in_force.record if in_force else None, record)
         since_newest = verdicts.judge_records(old.record if old else None, record)
-        difference = records.difference_shape(old, record, "file", since_newest)
+        difference = records.serialize_difference(old, record, "file", since_newest)
     return PlanStep(
         path=step.path,
         slug=step.slug,

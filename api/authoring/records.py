@@ -10,11 +10,11 @@ from rest_framework.request import Request
 from rest_framework.response import Response
 
 from api import bodies, etags, query_params, shapes
-from api.auth import person
+from api.auth import get_person
 from api.authoring import shapes as record_shapes
-from api.endpoints import Endpoint, integration, named, revision, said, url
-from api.openapi_decorators import ETAG, IF_MATCH, IF_NONE_MATCH, PLACE_HELP, described, query
-from api.problems import Refused
+from api.endpoints import Endpoint, build_integration_url, get_integration, get_revision, get_version, json_response
+from api.openapi_decorators import ETAG, IF_MATCH, IF_NONE_MATCH, PAGING_HELP, describe, query_parameter
+from api.problems import ApiError
 from api.query_params import Choices
 from registry import permissions, scoping
 from registry.diff import assess, breaks, compare
@@ -62,33 +62,33 @@ FILTER_HELP = {
     "system": "The slug of a system that is a party.",
     "role": "The role of `team` and `system`. Default: any",
     "order": "The sort order; a minus reverses it. Default: `name`",
-    **PLACE_HELP,
+    **PAGING_HELP,
 }
-FILTER_PARAMETERS = tuple(query(name, FILTER_HELP[name], FILTERS[name]) for name in FILTERS)
+FILTER_PARAMETERS = tuple(query_parameter(name, FILTER_HELP[name], FILTERS[name]) for name in FILTERS)
 DOCUMENT_TYPES = ("application/json", "application/yaml")
 
 
 class IntegrationList(Endpoint):
     """Integrations."""
 
-    @described(record_shapes.IntegrationPage, "invalid", parameters=FILTER_PARAMETERS, operation_id="list_integrations")
+    @describe(record_shapes.IntegrationPage, "invalid", parameters=FILTER_PARAMETERS, operation_id="list_integrations")
     def get(self, request: Request) -> Response:
         """List integrations, with the same filters and sort orders as the console."""
-        wanted = query_params.of(request, FILTERS)
-        cursor, size = wanted.pop("cursor"), query_params.size(wanted.pop("size"), default=50, limit=200)
-        order = wanted.pop("order") or "name"
+        params = query_params.parse(request, FILTERS)
+        cursor, size = params.pop("cursor"), query_params.parse_size(params.pop("size"), default=50, limit=200)
+        order = params.pop("order") or "name"
         field = ("-" if order.startswith("-") else "") + ORDERS[order.removeprefix("-")]
-        found = Integration.objects.listing(search=wanted.pop("q"), **wanted).with_tags()
-        page = paginate(found, order=field, cursor=cursor, size=size)
-        return said(
+        queryset = Integration.objects.listing(search=params.pop("q"), **params).with_tags()
+        page = paginate(queryset, order=field, cursor=cursor, size=size)
+        return json_response(
             record_shapes.IntegrationPage(
-                items=[integration_shape(each) for each in page.rows],
-                next=query_params.turned(request, page.next),
-                previous=query_params.turned(request, page.previous),
+                items=[serialize_integration(row) for row in page.rows],
+                next=query_params.build_page_url(request, page.next),
+                previous=query_params.build_page_url(request, page.previous),
             )
         )
 
-    @described(
+    @describe(
         record_shapes.Integration,
         "malformed",
         "too-large",
@@ -100,47 +100,49 @@ class IntegrationList(Endpoint):
     )
     def post(self, request: Request) -> Response:
         """Create an integration with the draft 0.1."""
-        by = person(request)
+        by = get_person(request)
         permissions.require_creator(by)
-        asks = bodies.shaped(request, record_shapes.NewIntegration)
-        made = integrations.create(name=asks.name, slug=asks.slug, project=asks.project, document=asks.document, by=by)
-        shape = integration_shape(integration(made.slug))
-        return said(shape, status=201, headers={"Location": shape.url})
+        body = bodies.parse_body(request, record_shapes.NewIntegration)
+        created = integrations.create(
+            name=body.name, slug=body.slug, project=body.project, document=body.document, by=by
+        )
+        shape = serialize_integration(get_integration(created.slug))
+        return json_response(shape, status=201, headers={"Location": shape.url})
 
 
-class OneIntegration(Endpoint):
+class IntegrationDetail(Endpoint):
     """An integration."""
 
-    @described(record_shapes.Integration, "not-found", operation_id="get_integration")
+    @describe(record_shapes.Integration, "not-found", operation_id="get_integration")
     def get(self, request: Request, slug: str) -> Response:
         """Get an integration with its latest version and the version in force."""
-        return said(integration_shape(integration(slug)))
+        return json_response(serialize_integration(get_integration(slug)))
 
 
 class RevisionList(Endpoint):
     """Versions of an integration."""
 
-    @described(record_shapes.Revisions, "not-found", operation_id="list_revisions")
+    @describe(record_shapes.Revisions, "not-found", operation_id="list_revisions")
     def get(self, request: Request, slug: str) -> Response:
         """List the versions of an integration, newest first, without their documents."""
-        owner = integration(slug)
-        found = in_brief(owner.revisions.order_by("-number"))
-        return said(record_shapes.Revisions(items=[revision_shape(slug, each) for each in found]))
+        owner = get_integration(slug)
+        rows = defer_documents(owner.revisions.order_by("-number"))
+        return json_response(record_shapes.Revisions(items=[serialize_revision(slug, row) for row in rows]))
 
-    @described(record_shapes.Revision, "not-found", "conflict", status=201, operation_id="start_draft")
+    @describe(record_shapes.Revision, "not-found", "conflict", status=201, operation_id="start_draft")
     def post(self, request: Request, slug: str) -> Response:
         """Create a draft as a copy of the version in force. The request has no body."""
-        draft = revisions.start_draft(integration(slug), by=person(request))
-        shape = revision_shape(slug, draft)
-        return said(shape, status=201, headers={"Location": shape.url, "ETag": draft.etag})
+        draft = revisions.start_draft(get_integration(slug), by=get_person(request))
+        shape = serialize_revision(slug, draft)
+        return json_response(shape, status=201, headers={"Location": shape.url, "ETag": draft.etag})
 
 
-class OneRevision(Endpoint):
+class RevisionDetail(Endpoint):
     """The document of a version."""
 
     renderer_classes = [bodies.VisibleJson, bodies.YamlRenderer]
 
-    @described(
+    @describe(
         DesignRecord,
         "not-found",
         "not-acceptable",
@@ -151,13 +153,13 @@ class OneRevision(Endpoint):
     )
     def get(self, request: Request, slug: str, version: str) -> HttpResponseBase:
         """Get a design record as JSON or YAML. `draft` is the open version, `in-force` the approved one."""
-        found = revision(slug, version)
-        headers = document_headers(request, slug, found)
-        if etags.unchanged(request.headers.get("If-None-Match"), headers["ETag"]):
+        target = get_revision(slug, version)
+        headers = build_document_headers(request, slug, target)
+        if etags.is_unchanged(request.headers.get("If-None-Match"), headers["ETag"]):
             return HttpResponse(status=304, headers=headers)
-        return Response(upgrade(found.document, stored_format=found.format), headers=headers)
+        return Response(upgrade(target.document, stored_format=target.format), headers=headers)
 
-    @described(
+    @describe(
         DesignRecord,
         "malformed",
         "not-found",
@@ -175,40 +177,40 @@ class OneRevision(Endpoint):
     )
     def put(self, request: Request, slug: str, version: str) -> Response:
         """Replace the document of a draft. Returns the saved document, without empty fields."""
-        by = person(request)
-        found = revision(slug, version)
-        permissions.require_writer(by, found.integration)
-        seen = if_match(request, found)
-        saved = revisions.save(found, bodies.data(request, bodies.JSON_OR_YAML), by=by, if_match=seen)
-        return Response(saved.document, headers=document_headers(request, slug, saved))
+        by = get_person(request)
+        draft = get_revision(slug, version)
+        permissions.require_writer(by, draft.integration)
+        etag = read_if_match(request, draft)
+        saved = revisions.save(draft, bodies.parse_object(request, bodies.JSON_OR_YAML), by=by, if_match=etag)
+        return Response(saved.document, headers=build_document_headers(request, slug, saved))
 
 
 class RevisionFindings(Endpoint):
     """Findings of a version."""
 
-    @described(record_shapes.Findings, "not-found", operation_id="list_findings")
+    @describe(record_shapes.Findings, "not-found", operation_id="list_findings")
     def get(self, request: Request, slug: str, version: str) -> Response:
         """List the findings of a version: errors, warnings and suggestions, with how to fix them."""
-        found = revision(slug, version)
+        target = get_revision(slug, version)
         items = [
             record_shapes.Finding(
-                key=each.key,
-                code=each.code,
-                severity=each.severity.value,
-                path=each.path,
-                message=each.message,
-                fix=each.fix,
-                others=[record_shapes.Elsewhere.model_validate(asdict(other)) for other in each.others],
+                key=finding.key,
+                code=finding.code,
+                severity=finding.severity.value,
+                path=finding.path,
+                message=finding.message,
+                fix=finding.fix,
+                others=[record_shapes.Elsewhere.model_validate(asdict(other)) for other in finding.others],
             )
-            for each in revisions.list_findings(found)
+            for finding in revisions.list_findings(target)
         ]
-        return said(record_shapes.Findings(version=found.version, etag=found.etag, items=items))
+        return json_response(record_shapes.Findings(version=target.version, etag=target.etag, items=items))
 
 
 class RevisionSubmit(Endpoint):
     """Submit a draft for review."""
 
-    @described(
+    @describe(
         record_shapes.Review,
         "malformed",
         "not-found",
@@ -229,21 +231,23 @@ class RevisionSubmit(Endpoint):
         Errors prevent it, and each warning needs a justification. Signing is only possible in the console, because it
         requires the signer's password.
         """
-        by = person(request)
-        found = revision(slug, version)
-        permissions.require_writer(by, found.integration)
-        seen = if_match(request, found)
-        asks = bodies.shaped(request, record_shapes.Submission)
+        by = get_person(request)
+        draft = get_revision(slug, version)
+        permissions.require_writer(by, draft.integration)
+        etag = read_if_match(request, draft)
+        body = bodies.parse_body(request, record_shapes.Submission)
         review = submitting.submit(
-            found, by=by, if_match=seen, change_note=asks.change_note, justifications=asks.justifications
+            draft, by=by, if_match=etag, change_note=body.change_note, justifications=body.justifications
         )
-        return said(review_shape(review), status=201, headers={"Location": f"{url(slug)}/reviews"})
+        return json_response(
+            serialize_review(review), status=201, headers={"Location": f"{build_integration_url(slug)}/reviews"}
+        )
 
 
 class RevisionRestore(Endpoint):
     """Restore an older version."""
 
-    @described(
+    @describe(
         record_shapes.Revision,
         "malformed",
         "not-found",
@@ -262,29 +266,31 @@ class RevisionRestore(Endpoint):
 
         If there is a draft, send its ETag as If-Match. The copied sections replace those of the draft.
         """
-        by, owner = person(request), integration(slug)
+        by, owner = get_person(request), get_integration(slug)
         source = find_version(owner, version)
         if source is None:
             raise Http404
         permissions.require_writer(by, owner)
-        opened = owner.current if owner.current and owner.current.may_change else None
-        seen = if_match(request, opened) if opened else ""
-        asks = bodies.shaped(request, record_shapes.Restoration)
-        draft = revisions.restore(owner, source, by=by, sections=asks.sections, if_match=seen)
-        shape = revision_shape(slug, draft)
-        return said(shape, headers={"Content-Location": shape.url, "ETag": draft.etag})
+        open_draft = owner.current if owner.current and owner.current.may_change else None
+        etag = read_if_match(request, open_draft) if open_draft else ""
+        body = bodies.parse_body(request, record_shapes.Restoration)
+        draft = revisions.restore(owner, source, by=by, sections=body.sections, if_match=etag)
+        shape = serialize_revision(slug, draft)
+        return json_response(shape, headers={"Content-Location": shape.url, "ETag": draft.etag})
 
 
 class Diff(Endpoint):
     """Compare two versions."""
 
-    @described(
+    @describe(
         record_shapes.Difference,
         "not-found",
         "invalid",
         parameters=(
-            query("from", "The older version. Default: the one in force, or an empty record if there is none"),
-            query("to", "The newer version. Default: the newest"),
+            query_parameter(
+                "from", "The older version. Default: the one in force, or an empty record if there is none"
+            ),
+            query_parameter("to", "The newer version. Default: the newest"),
         ),
         operation_id="compare_versions",
     )
@@ -293,47 +299,49 @@ class Diff(Endpoint):
 
         A version is a saved version, or one that was submitted under its own number and edited afterwards.
         """
-        wanted = query_params.of(request, {"from": (), "to": ()})
-        owner = integration(slug)
+        params = query_params.parse(request, {"from": (), "to": ()})
+        owner = get_integration(slug)
         if owner.current is None:
             raise Http404
-        old = named(owner, wanted["from"]) if wanted["from"] else find_version(owner, "in-force")
-        new = named(owner, wanted["to"] or owner.current.version)
-        return said(difference_shape(old, new.record, new.number, verdicts.judge(old, new)))
+        old = get_version(owner, params["from"]) if params["from"] else find_version(owner, "in-force")
+        new = get_version(owner, params["to"] or owner.current.version)
+        return json_response(serialize_difference(old, new.record, new.number, verdicts.judge(old, new)))
 
 
 class ReviewList(Endpoint):
     """Reviews of an integration."""
 
-    @described(record_shapes.Reviews, "not-found", operation_id="list_reviews")
+    @describe(record_shapes.Reviews, "not-found", operation_id="list_reviews")
     def get(self, request: Request, slug: str) -> Response:
         """List all review rounds with their signatures, newest first."""
-        found = integration(slug).reviews.select_related("submitted_by", "ended_by").prefetch_related("sign_offs")
-        return said(
-            record_shapes.Reviews(items=[review_shape(each) for each in found.order_by("-submitted_at", "-id")])
+        rounds = get_integration(slug).reviews.select_related("submitted_by", "ended_by").prefetch_related("sign_offs")
+        return json_response(
+            record_shapes.Reviews(
+                items=[serialize_review(review) for review in rounds.order_by("-submitted_at", "-id")]
+            )
         )
 
 
-def if_match(request: Request, found: Revision) -> str:
+def read_if_match(request: Request, draft: Revision) -> str:
     """Return the ETag from If-Match. The service compares it with the current one while it holds the lock."""
-    given = request.headers.get("If-Match", "").strip()
-    if not given or given == "*":
-        raise Refused("if-match-needed", "If-Match must contain the ETag of the version you changed.")
-    as_yaml = etags.strongly_matching(given, yaml_etag(found))
-    return found.etag if as_yaml == yaml_etag(found) else etags.strongly_matching(given, found.etag)
+    header = request.headers.get("If-Match", "").strip()
+    if not header or header == "*":
+        raise ApiError("if-match-needed", "If-Match must contain the ETag of the version you changed.")
+    as_yaml = etags.pick_strong_match(header, build_yaml_etag(draft))
+    return draft.etag if as_yaml == build_yaml_etag(draft) else etags.pick_strong_match(header, draft.etag)
 
 
-def yaml_etag(found: Revision) -> str:
+def build_yaml_etag(revision: Revision) -> str:
     """Return the ETag of the YAML representation. Strong ETags must differ between representations."""
-    return f'{found.etag[:-1]}-yaml"'
+    return f'{revision.etag[:-1]}-yaml"'
 
 
-def document_headers(request: Request, slug: str, found: Revision) -> dict[str, str]:
+def build_document_headers(request: Request, slug: str, revision: Revision) -> dict[str, str]:
     as_yaml = request.accepted_renderer.format == "yaml"
     return {
-        "ETag": yaml_etag(found) if as_yaml else found.etag,
+        "ETag": build_yaml_etag(revision) if as_yaml else revision.etag,
         "Cache-Control": "private, no-cache",
-        "Content-Location": f"{url(slug)}/revisions/{found.version}",
+        "Content-Location": f"{build_integration_url(slug)}/revisions/{revision.version}",
         "Link": '</api/schemas/design-record.json>; rel="describedby"',
     }
 
@@ -341,12 +349,12 @@ def document_headers(request: Request, slug: str, found: Revision) -> dict[str, 
 Rows = TypeVar("Rows", bound=Revision)
 
 
-def in_brief(found: QuerySet[Rows]) -> QuerySet[Rows]:
+def defer_documents(queryset: QuerySet[Rows]) -> QuerySet[Rows]:
     """Defer the documents, which lists don't show."""
-    return found.select_related("created_by", "based_on").defer("document", "based_on__document")
+    return queryset.select_related("created_by", "based_on").defer("document", "based_on__document")
 
 
-def integration_shape(row: Integration) -> record_shapes.Integration:
+def serialize_integration(row: Integration) -> record_shapes.Integration:
     return record_shapes.Integration(
         slug=row.slug,
         name=row.name,
@@ -359,23 +367,25 @@ def integration_shape(row: Integration) -> record_shapes.Integration:
         tags=row.tag_slugs,
         errors=row.errors,
         warnings=row.warnings,
-        newest=brief_shape(row.slug, row.current),
-        in_force=brief_shape(row.slug, row.in_force),
+        newest=serialize_brief_version(row.slug, row.current),
+        in_force=serialize_brief_version(row.slug, row.in_force),
         created_at=row.created_at,
         updated_at=row.updated_at,
-        url=url(row.slug),
+        url=build_integration_url(row.slug),
     )
 
 
-def brief_shape(slug: str, row: Revision | None) -> shapes.VersionInBrief | None:
+def serialize_brief_version(slug: str, row: Revision | None) -> shapes.VersionInBrief | None:
     if row is None:
         return None
     return shapes.VersionInBrief(
-        version=row.version, state=Revision.State(row.state).value, url=f"{url(slug)}/revisions/{row.version}"
+        version=row.version,
+        state=Revision.State(row.state).value,
+        url=f"{build_integration_url(slug)}/revisions/{row.version}",
     )
 
 
-def revision_shape(slug: str, row: Revision) -> record_shapes.Revision:
+def serialize_revision(slug: str, row: Revision) -> record_shapes.Revision:
     return record_shapes.Revision(
         version=row.version,
         number=row.number,
@@ -389,24 +399,24 @@ def revision_shape(slug: str, row: Revision) -> record_shapes.Revision:
         created_at=row.created_at,
         updated_at=row.updated_at,
         approved_at=row.approved_at,
-        url=f"{url(slug)}/revisions/{row.version}",
+        url=f"{build_integration_url(slug)}/revisions/{row.version}",
     )
 
 
-def difference_shape(
+def serialize_difference(
     old: Version | None, after: DesignRecord, number: str, verdict: verdicts.Verdict
 ) -> record_shapes.Difference:
     before = old.record if old else None
     changes = compare(before, after)
-    told = [
-        {name: getattr(each, name) for name in record_shapes.FieldChange.model_fields if name != "breaking"}
-        | {"breaking": old is not None and breaks(each)}
-        for each in changes
+    change_data = [
+        {name: getattr(change, name) for name in record_shapes.FieldChange.model_fields if name != "breaking"}
+        | {"breaking": old is not None and breaks(change)}
+        for change in changes
     ]
-    weighed = [
-        {name: getattr(each, name) for name in record_shapes.Consequence.model_fields if name != "sentence"}
-        | {"sentence": str(each)}
-        for each in assess(before, after, changes)
+    consequences = [
+        {name: getattr(consequence, name) for name in record_shapes.Consequence.model_fields if name != "sentence"}
+        | {"sentence": str(consequence)}
+        for consequence in assess(before, after, changes)
     ]
     return record_shapes.Difference.model_validate(
         {
@@ -415,13 +425,13 @@ def difference_shape(
             "breaking": verdict.name != "harmless",
             "verdict": verdict.name,
             "not_compared": verdict.not_compared,
-            "consequences": weighed,
-            "changes": told,
+            "consequences": consequences,
+            "changes": change_data,
         }
     )
 
 
-def review_shape(row: Review) -> record_shapes.Review:
+def serialize_review(row: Review) -> record_shapes.Review:
     return record_shapes.Review.model_validate(
         {
             "version": row.version,
@@ -438,8 +448,8 @@ def review_shape(row: Review) -> record_shapes.Review:
             "ended_by": row.ended_by and row.ended_by.username,
             "outcome_note": row.outcome_note,
             "sign_offs": [
-                {name: getattr(each, name) for name in record_shapes.Signature.model_fields}
-                for each in row.sign_offs.all()
+                {name: getattr(sign_off, name) for name in record_shapes.Signature.model_fields}
+                for sign_off in row.sign_offs.all()
             ],
         }
     )

@@ -14,11 +14,11 @@ from rest_framework.response import Response
 from rest_framework.views import APIView
 
 from api import bodies, query_params
-from api.auth import Service, person
+from api.auth import ServiceCaller, get_person
 from api.dead_letters import shapes
-from api.endpoints import Endpoint, said
-from api.openapi_decorators import PLACE_PARAMETERS, described, query
-from api.permissions import Services
+from api.endpoints import Endpoint, json_response
+from api.openapi_decorators import PAGING_PARAMETERS, describe, query_parameter
+from api.permissions import IsService
 from registry import permissions
 from registry.dead_letters import actions
 from registry.dead_letters.redrives import jobs, returns
@@ -26,22 +26,24 @@ from registry.dead_letters.redrives.jobs import Progress
 from registry.dead_letters.redrives.selector import AGES, Selector, parse_facts
 from registry.models import DeadLetter, DeadLetterSource, IndexedParty, Integration, Person, RedriveJob, paginate
 
-CHOSEN_BY = ("error_class", "event_type", "ordering_key", "wire_id", "assignee", "q", "age", "since", "until")
+SELECTOR_FIELDS = ("error_class", "event_type", "ordering_key", "wire_id", "assignee", "q", "age", "since", "until")
 FILTERS: dict[str, tuple[str, ...]] = {
-    **dict.fromkeys(("state", "group", "fact", *CHOSEN_BY, "cursor", "size"), ()),
+    **dict.fromkeys(("state", "group", "fact", *SELECTOR_FIELDS, "cursor", "size"), ()),
     "state": tuple(DeadLetter.State.values),
     "age": tuple(AGES),
 }
 FILTER_PARAMETERS = (
-    query("state", "Messages in this state. Default: all.", tuple(DeadLetter.State.values)),
-    query("age", "Messages that failed within, or before, this time.", tuple(AGES)),
-    query("since", "Messages that failed at or after this time, such as 2026-01-31T14:00:00Z."),
-    query("until", "Messages that failed at or before this time."),
-    query("assignee", "Messages assigned to this user name; `~me` for yourself, `~nobody` for unassigned ones."),
-    query("error_class", "Messages with exactly this error."),
-    query("event_type", "Messages with this event type."),
-    query("ordering_key", "Messages with this ordering key."),
-    query("group", "Messages of this group of causes, by its number."),
+    query_parameter("state", "Messages in this state. Default: all.", tuple(DeadLetter.State.values)),
+    query_parameter("age", "Messages that failed within, or before, this time.", tuple(AGES)),
+    query_parameter("since", "Messages that failed at or after this time, such as 2026-01-31T14:00:00Z."),
+    query_parameter("until", "Messages that failed at or before this time."),
+    query_parameter(
+        "assignee", "Messages assigned to this user name; `~me` for yourself, `~nobody` for unassigned ones."
+    ),
+    query_parameter("error_class", "Messages with exactly this error."),
+    query_parameter("event_type", "Messages with this event type."),
+    query_parameter("ordering_key", "Messages with this ordering key."),
+    query_parameter("group", "Messages of this group of causes, by its number."),
     OpenApiParameter(
         "fact",
         str,
@@ -52,12 +54,14 @@ FILTER_PARAMETERS = (
             " more of them. The source's owner chooses the searchable names. Hidden values are not searchable."
         ),
     ),
-    query("q", "Messages whose error, id or key contains this text, of at least three characters. Case is ignored."),
-    query("wire_id", "The message with this id."),
-    *PLACE_PARAMETERS,
+    query_parameter(
+        "q", "Messages whose error, id or key contains this text, of at least three characters. Case is ignored."
+    ),
+    query_parameter("wire_id", "The message with this id."),
+    *PAGING_PARAMETERS,
 )
-REFUSALS = ("malformed", "not-found", "conflict", "too-large", "unsupported-type", "invalid")
-ACTS: dict[str, Callable[[RedriveJob, Person, str], object]] = {
+PROBLEMS = ("malformed", "not-found", "conflict", "too-large", "unsupported-type", "invalid")
+ACTIONS: dict[str, Callable[[RedriveJob, Person, str], object]] = {
     "start": lambda job, by, reason: jobs.start(job, by=by),
     "approve": lambda job, by, reason: jobs.approve(job, by=by, note=reason),
     "pause": lambda job, by, reason: jobs.pause(job, reason=reason, by=by),
@@ -69,24 +73,24 @@ ACTS: dict[str, Callable[[RedriveJob, Person, str], object]] = {
 class SourceList(Endpoint):
     """Sources of dead letters."""
 
-    @described(
+    @describe(
         shapes.SourcePage,
         "invalid",
-        parameters=PLACE_PARAMETERS,
+        parameters=PAGING_PARAMETERS,
         operation_id="list_dead_letter_sources",
         tags=["dead letters"],
     )
     def get(self, request: Request) -> Response:
         """List sources with the number of messages at the last check."""
-        wanted = query_params.of(request, {"cursor": (), "size": ()})
-        found = DeadLetterSource.objects.select_related("integration", "broker__environment")
-        size = query_params.size(wanted["size"], default=50, limit=200)
-        page = paginate(found, order="id", cursor=wanted["cursor"], size=size)
-        return said(
+        params = query_params.parse(request, {"cursor": (), "size": ()})
+        queryset = DeadLetterSource.objects.select_related("integration", "broker__environment")
+        size = query_params.parse_size(params["size"], default=50, limit=200)
+        page = paginate(queryset, order="id", cursor=params["cursor"], size=size)
+        return json_response(
             shapes.SourcePage(
-                items=[source_shape(each) for each in page.rows],
-                next=query_params.turned(request, page.next),
-                previous=query_params.turned(request, page.previous),
+                items=[serialize_source(row) for row in page.rows],
+                next=query_params.build_page_url(request, page.next),
+                previous=query_params.build_page_url(request, page.previous),
             )
         )
 
@@ -94,7 +98,7 @@ class SourceList(Endpoint):
 class LetterList(Endpoint):
     """Dead letters of a source."""
 
-    @described(
+    @describe(
         shapes.LetterPage,
         "not-found",
         "invalid",
@@ -104,72 +108,73 @@ class LetterList(Endpoint):
     )
     def get(self, request: Request, key: int) -> Response:
         """List the dead letters of a source, the latest failure first, without bodies and headers."""
-        by, owner, wanted = person(request), source(key), query_params.of(request, FILTERS)
+        by, source, params = get_person(request), get_source(key), query_params.parse(request, FILTERS)
         if not permissions.may_read_messages(by, key):
             raise Http404
-        size = query_params.size(wanted["size"], default=50, limit=200)
-        selector = chosen(request, wanted, owner, by)
-        page = selector.page(owner, state=wanted["state"], cursor=wanted["cursor"], size=size)
-        return said(
+        size = query_params.parse_size(params["size"], default=50, limit=200)
+        selector = build_selector(request, params, source, by)
+        page = selector.page(source, state=params["state"], cursor=params["cursor"], size=size)
+        return json_response(
             shapes.LetterPage(
-                items=[shapes.Letter(**letter_fields(each)) for each in page.rows],
-                next=query_params.turned(request, page.next),
-                previous=query_params.turned(request, page.previous),
+                items=[shapes.Letter(**get_letter_fields(letter)) for letter in page.rows],
+                next=query_params.build_page_url(request, page.next),
+                previous=query_params.build_page_url(request, page.previous),
             )
         )
 
 
-class OneLetter(Endpoint):
+class LetterDetail(Endpoint):
     """A dead letter."""
 
-    @described(shapes.WholeLetter, "not-found", operation_id="get_dead_letter", tags=["dead letters"])
+    @describe(shapes.WholeLetter, "not-found", operation_id="get_dead_letter", tags=["dead letters"])
     def get(self, request: Request, key: int) -> Response:
         """Get a dead letter with its body and headers as text. Masked values stay masked."""
-        readable = DeadLetter.objects.filter(source__in=permissions.select_readable_sources(person(request)))
+        readable = DeadLetter.objects.filter(source__in=permissions.select_readable_sources(get_person(request)))
         letter = readable.select_related("source", "assignee").filter(pk=key).first()
         if letter is None:
             raise Http404
-        shown = actions.get_masked_content(letter, by=person(request))
+        content = actions.get_masked_content(letter, by=get_person(request))
         payload = shapes.LetterPayload(
-            form=shown.form,
-            body=shown.body,
-            cut=shown.is_cut,
+            form=content.form,
+            body=content.body,
+            cut=content.is_cut,
             headers=[
-                shapes.LetterHeader(name=each.name, value=each.value, hidden=each.is_hidden) for each in shown.headers
+                shapes.LetterHeader(name=header.name, value=header.value, hidden=header.is_hidden)
+                for header in content.headers
             ],
         )
-        return said(shapes.WholeLetter(**letter_fields(letter), payload=payload))
+        return json_response(shapes.WholeLetter(**get_letter_fields(letter), payload=payload))
 
 
 class RedriveList(Endpoint):
     """Redrives of a source."""
 
-    @described(
+    @describe(
         shapes.Redrives,
         "not-found",
         "invalid",
-        parameters=PLACE_PARAMETERS,
+        parameters=PAGING_PARAMETERS,
         operation_id="list_redrives",
         tags=["dead letters"],
     )
     def get(self, request: Request, key: int) -> Response:
         """List the redrives of a source with their current progress, newest first."""
-        owner, wanted = source(key), query_params.of(request, {"cursor": (), "size": ()})
-        found = RedriveJob.objects.filter(source=owner).select_related("requested_by", "approved_by")
-        size = query_params.size(wanted["size"], default=20, limit=100)
-        page = paginate(found, order="-requested_at", cursor=wanted["cursor"], size=size)
-        told = jobs.load_progress(page.rows)
-        return said(
+        source, params = get_source(key), query_params.parse(request, {"cursor": (), "size": ()})
+        queryset = RedriveJob.objects.filter(source=source).select_related("requested_by", "approved_by")
+        size = query_params.parse_size(params["size"], default=20, limit=100)
+        page = paginate(queryset, order="-requested_at", cursor=params["cursor"], size=size)
+        progress_by_job = jobs.load_progress(page.rows)
+        return json_response(
             shapes.Redrives(
-                items=[redrive_shape(each, told[each.pk]) for each in page.rows],
-                next=query_params.turned(request, page.next),
-                previous=query_params.turned(request, page.previous),
+                items=[serialize_redrive(job, progress_by_job[job.pk]) for job in page.rows],
+                next=query_params.build_page_url(request, page.next),
+                previous=query_params.build_page_url(request, page.previous),
             )
         )
 
-    @described(
+    @describe(
         shapes.Redrive,
-        *REFUSALS,
+        *PROBLEMS,
         status=201,
         request=shapes.NewRedrive,
         operation_id="draft_redrive",
@@ -177,56 +182,56 @@ class RedriveList(Endpoint):
     )
     def post(self, request: Request, key: int) -> Response:
         """Create a redrive. `plan` says what it will do. Nothing is sent until you start it. On-call engineers only."""
-        by, owner = person(request), source(key)
+        by, source = get_person(request), get_source(key)
         permissions.require_redriver(by)
-        asks = bodies.shaped(request, shapes.NewRedrive)
-        told = asks.model_dump(
+        body = bodies.parse_body(request, shapes.NewRedrive)
+        criteria = body.model_dump(
             mode="json",
-            include={"letters", "group", "facts", *CHOSEN_BY},
+            include={"letters", "group", "facts", *SELECTOR_FIELDS},
             exclude_none=True,
             exclude_defaults=True,
         )
-        made = jobs.create_draft(
-            owner,
-            Selector.read(told, by=by).require_searchable(owner),
-            reason=asks.reason,
-            idempotency_key=asks.idempotency_key,
-            rate_per_minute=asks.rate_per_minute,
-            override_reason=asks.override_reason,
+        job = jobs.create_draft(
+            source,
+            Selector.read(criteria, by=by).require_searchable(source),
+            reason=body.reason,
+            idempotency_key=body.idempotency_key,
+            rate_per_minute=body.rate_per_minute,
+            override_reason=body.override_reason,
             by=by,
         )
-        return said(redrive_shape(made), status=201)
+        return json_response(serialize_redrive(job), status=201)
 
 
-class OneRedrive(Endpoint):
+class RedriveDetail(Endpoint):
     """A redrive."""
 
-    @described(shapes.Redrive, "not-found", operation_id="get_redrive", tags=["dead letters"])
+    @describe(shapes.Redrive, "not-found", operation_id="get_redrive", tags=["dead letters"])
     def get(self, request: Request, key: int) -> Response:
         """Get a redrive with its current progress."""
-        return said(redrive_shape(redrive(key)))
+        return json_response(serialize_redrive(get_redrive(key)))
 
-    @described(
-        shapes.Redrive, *REFUSALS, request=shapes.RedriveAct, operation_id="act_on_redrive", tags=["dead letters"]
+    @describe(
+        shapes.Redrive, *PROBLEMS, request=shapes.RedriveAct, operation_id="act_on_redrive", tags=["dead letters"]
     )
     def post(self, request: Request, key: int) -> Response:
         """Start, approve, pause, resume or cancel a redrive."""
-        by, job = person(request), redrive(key)
+        by, job = get_person(request), get_redrive(key)
         permissions.require_redrive_canceller(by, job)
-        asks = bodies.shaped(request, shapes.RedriveAct)
-        ACTS[asks.act](job, by, asks.reason)
-        return said(redrive_shape(redrive(key)))
+        body = bodies.parse_body(request, shapes.RedriveAct)
+        ACTIONS[body.act](job, by, body.reason)
+        return json_response(serialize_redrive(get_redrive(key)))
 
 
 class ResolvedReports(APIView):
     """Reports of processed messages."""
 
-    permission_classes: list[type[BasePermission]] = [Services]
+    permission_classes: list[type[BasePermission]] = [IsService]
     metadata_class = None
 
-    @described(
+    @describe(
         shapes.ResolvedTaken,
-        *REFUSALS,
+        *PROBLEMS,
         request=shapes.Resolved,
         operation_id="report_resolved",
         tags=["dead letters"],
@@ -237,65 +242,67 @@ class ResolvedReports(APIView):
         Needs a service token of a system that is named in the approved design. Only messages of the token's environment
         count.
         """
-        told, by = bodies.shaped(request, shapes.Resolved), request.user
-        assert isinstance(by, Service)
+        report, by = bodies.parse_body(request, shapes.Resolved), request.user
+        assert isinstance(by, ServiceCaller)
         assert by.token.system is not None
-        owner = Integration.objects.filter(slug=told.integration.replace("\x00", "")).first()
+        integration = Integration.objects.filter(slug=report.integration.replace("\x00", "")).first()
         parties = IndexedParty.objects.filter(system_slug=by.token.system.slug)
-        if owner is None or not parties.filter(revision=owner.in_force_id).exists():
+        if integration is None or not parties.filter(revision=integration.in_force_id).exists():
             raise Http404
-        done = returns.resolve(owner, told.attempts, environment=by.token.environment)
-        return said(shapes.ResolvedTaken(resolved=done))
+        resolved_count = returns.resolve(integration, report.attempts, environment=by.token.environment)
+        return json_response(shapes.ResolvedTaken(resolved=resolved_count))
 
 
-def source(key: int) -> DeadLetterSource:
+def get_source(key: int) -> DeadLetterSource:
     """Return the source with this ID, or raise Http404."""
-    if (held := DeadLetterSource.objects.with_related().filter(pk=key).first()) is None:
+    if (source := DeadLetterSource.objects.with_related().filter(pk=key).first()) is None:
         raise Http404
-    return held
+    return source
 
 
-def chosen(request: Request, wanted: Mapping[str, str], owner: DeadLetterSource, by: Person) -> Selector:
+def build_selector(request: Request, params: Mapping[str, str], source: DeadLetterSource, by: Person) -> Selector:
     """Return the selector for the messages that a query asks for, without their state. Raise Invalid for bad values."""
-    told: dict[str, Any] = {name: wanted[name] for name in CHOSEN_BY}
-    group = wanted["group"]
-    told["group"] = int(group) if group.isascii() and group.isdigit() and len(group) < 20 else group
-    told["facts"] = parse_facts(request.query_params.getlist("fact"), owner)
-    return Selector.read(told, by=by).require_searchable(owner)
+    criteria: dict[str, Any] = {name: params[name] for name in SELECTOR_FIELDS}
+    group = params["group"]
+    criteria["group"] = int(group) if group.isascii() and group.isdigit() and len(group) < 20 else group
+    criteria["facts"] = parse_facts(request.query_params.getlist("fact"), source)
+    return Selector.read(criteria, by=by).require_searchable(source)
 
 
-def redrive(key: int) -> RedriveJob:
+def get_redrive(key: int) -> RedriveJob:
     """Return the redrive with this ID, or raise Http404."""
-    found = RedriveJob.objects.select_related("requested_by", "approved_by", "source__integration")
-    if (held := found.filter(pk=key).first()) is None:
+    queryset = RedriveJob.objects.select_related("requested_by", "approved_by", "source__integration")
+    if (job := queryset.filter(pk=key).first()) is None:
         raise Http404
-    return held
+    return job
 
 
-def source_shape(held: DeadLetterSource) -> shapes.DeadLetterSource:
+def serialize_source(source: DeadLetterSource) -> shapes.DeadLetterSource:
     return shapes.DeadLetterSource(
-        id=held.pk,
-        integration=held.integration.slug,
-        environment=held.broker.environment.slug,
-        broker=held.broker.slug,
-        topic=held.topic,
-        place=held.place,
-        mode=held.mode,
-        depth=held.depth,
-        oldest_at=held.oldest_at,
-        looked_at=held.looked_at,
-        trouble=held.trouble,
+        id=source.pk,
+        integration=source.integration.slug,
+        environment=source.broker.environment.slug,
+        broker=source.broker.slug,
+        topic=source.topic,
+        place=source.place,
+        mode=source.mode,
+        depth=source.depth,
+        oldest_at=source.oldest_at,
+        looked_at=source.looked_at,
+        trouble=source.trouble,
     )
 
 
-def letter_fields(letter: DeadLetter) -> dict[str, object]:
-    rows = {"parent", "assignee"}
-    named = (set(shapes.Letter.model_fields) - rows) & {each.name for each in DeadLetter._meta.get_fields()}
-    told = {name: getattr(letter, name) for name in named}
-    return told | {"parent": letter.parent_id, "assignee": letter.assignee.username if letter.assignee else None}
+def get_letter_fields(letter: DeadLetter) -> dict[str, object]:
+    relations = {"parent", "assignee"}
+    field_names = (set(shapes.Letter.model_fields) - relations) & {
+        field.name for field in DeadLetter._meta.get_fields()
+    }
+    values = {name: getattr(letter, name) for name in field_names}
+    return values | {"parent": letter.parent_id, "assignee": letter.assignee.username if letter.assignee else None}
 
 
-def redrive_shape(job: RedriveJob, progress: Progress | None = None) -> shapes.Redrive:
+def serialize_redrive(job: RedriveJob, progress: Progress | None = None) -> shapes.Redrive:
     return shapes.Redrive(
         id=job.pk,
         source=job.source_id,

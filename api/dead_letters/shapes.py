@@ -8,7 +8,7 @@ from pydantic import Field, StringConstraints
 from api.shapes import Reason, Shape, Text
 
 Key = Annotated[int, Field(ge=1, le=2**53)]
-Chosen = Annotated[Text, StringConstraints(max_length=300)]
+FilterText = Annotated[Text, StringConstraints(max_length=300)]
 Mode = Literal["counts", "cursor", "consume"]
 LetterState = Literal[
     "open",
@@ -28,7 +28,7 @@ Age = Literal["", "under-1h", "under-1d", "under-7d", "over-1d", "over-7d", "ove
 RedriveState = Literal[
     "draft", "selecting", "awaiting_approval", "canary", "running", "paused", "finished", "cancelled"
 ]
-Act = Literal["start", "approve", "pause", "resume", "cancel"]
+Action = Literal["start", "approve", "pause", "resume", "cancel"]
 
 
 class DeadLetterSource(Shape):
@@ -153,19 +153,19 @@ class NewRedrive(Shape):
     """The IDs of the messages. Default: all that match the other fields."""
     group: Key | None = None
     """Messages of this group of causes."""
-    error_class: Chosen = ""
+    error_class: FilterText = ""
     """Messages with exactly this error."""
-    event_type: Chosen = ""
+    event_type: FilterText = ""
     """Messages with this event type."""
-    ordering_key: Chosen = ""
+    ordering_key: FilterText = ""
     """Messages with this ordering key."""
-    wire_id: Chosen = ""
+    wire_id: FilterText = ""
     """The message with this message ID."""
-    assignee: Chosen = ""
+    assignee: FilterText = ""
     """Messages assigned to this username. `~me` for yourself, `~nobody` for unassigned ones."""
-    q: Chosen = ""
+    q: FilterText = ""
     """Messages whose error, ID or key contains this text."""
-    facts: dict[str, Chosen] = Field(default={}, max_length=10, examples=[{"tenant": "nl"}])
+    facts: dict[str, FilterText] = Field(default={}, max_length=10, examples=[{"tenant": "nl"}])
     """Messages with these values in the source's searchable fields and headers."""
     age: Age = ""
     """Messages that failed within, or before, this time."""
@@ -186,7 +186,7 @@ class NewRedrive(Shape):
 class RedriveAct(Shape):
     """An action on a redrive."""
 
-    act: Act
+    act: Action
     """The action."""
     reason: Reason = ""
     """Why. Required to cancel."""

@@ -5,27 +5,27 @@ import re
 from dataclasses import dataclass
 from urllib.parse import parse_qsl
 
-from api.bearer import presented
-from api.converters import Name
-from api.problems import KINDS, MEDIA_TYPE, document
+from api.bearer import parse_token
+from api.converters import SlugConverter
+from api.problems import KINDS, MEDIA_TYPE, build_body
 from registry.live.snapshot import Grant, Snapshot
 from registry.live.wire import encode_headers
 
-ALL = b"/api/v1/settings"
-ONE = ALL + b"/"
-STREAM = ONE + b"stream"
-NAMES = re.compile(rb"/api/v1/settings/" + Name.regex.encode())
+SETTINGS_PATH = b"/api/v1/settings"
+SETTINGS_PREFIX = SETTINGS_PATH + b"/"
+STREAM_PATH = SETTINGS_PREFIX + b"stream"
+INTEGRATION_PATH = re.compile(rb"/api/v1/settings/" + SlugConverter.regex.encode())
 MAX_WAIT_S = 55
 
-NOTHING_SENT = "This URL needs a token."
-OPENS_NOTHING = "This token is unknown, expired or revoked."
-PERSONAL = "A personal token can't read live settings, because it doesn't belong to an environment."
-PERSONAL_FIX = "Ask an administrator for a service token of your system in this environment."
+TOKEN_MISSING = "This URL needs a token."
+TOKEN_INVALID = "This token is unknown, expired or revoked."
+PERSONAL_TOKEN = "A personal token can't read live settings, because it doesn't belong to an environment."
+PERSONAL_TOKEN_FIX = "Ask an administrator for a service token of your system in this environment."
 NOT_SERVED = "This token can't read settings of this integration."
-UNCHECKED = "The database is not responding, so a new token can't be checked."
-BEHIND = "The database is not responding, and this server has older settings than you already have."
+TOKEN_UNCHECKED = "The database is not responding, so a new token can't be checked."
+SERVER_BEHIND = "The database is not responding, and this server has older settings than you already have."
 CHALLENGE = {"WWW-Authenticate": 'Bearer realm="registry"'}
-REFUSED_WITH = {"Cache-Control": "private, no-store", "Vary": "Authorization"}
+ERROR_HEADERS = {"Cache-Control": "private, no-store", "Vary": "Authorization"}
 
 
 @dataclass(frozen=True, slots=True)
@@ -50,25 +50,25 @@ class BadQuery(ValueError):
         self.name, self.message, self.fix = name, message, fix
 
 
-def wait_of(query: str) -> Wait | None:
+def parse_wait(query: str) -> Wait | None:
     """Parse `?after=<number>&wait=<seconds>`. Return None without `after`."""
-    given = dict(parse_qsl(query, keep_blank_values=True))
-    if "wait" in given and "after" not in given:
+    params = dict(parse_qsl(query, keep_blank_values=True))
+    if "wait" in params and "after" not in params:
         raise BadQuery("after", "is missing", "Add the number of the release you have, as in ?after=17&wait=30.")
-    if "after" not in given:
+    if "after" not in params:
         return None
-    after = _whole(given["after"], "after", 10**18, "Use the number of the release you have, such as 17.")
-    wait = _whole(given.get("wait", "0"), "wait", MAX_WAIT_S, f"Write whole seconds from 0 to {MAX_WAIT_S}.")
+    after = _parse_integer(params["after"], "after", 10**18, "Use the number of the release you have, such as 17.")
+    wait = _parse_integer(params.get("wait", "0"), "wait", MAX_WAIT_S, f"Write whole seconds from 0 to {MAX_WAIT_S}.")
     return Wait(after, wait)
 
 
-def _whole(text: str, name: str, limit: int, fix: str) -> int:
+def _parse_integer(text: str, name: str, limit: int, fix: str) -> int:
     if not text.isascii() or not text.isdigit() or len(text) > 18 or int(text) > limit:
         raise BadQuery(name, "is not a release number", fix)
     return int(text)
 
 
-def grant_of(snapshot: Snapshot, authorization: bytes) -> Grant | None:
+def find_grant(snapshot: Snapshot, authorization: bytes) -> Grant | None:
     """Return the grant of a token. The lookup uses the token's digest, so that its duration reveals nothing about the
     token.
     """
@@ -76,16 +76,18 @@ def grant_of(snapshot: Snapshot, authorization: bytes) -> Grant | None:
         grant = snapshot.grants.get(hashlib.sha256(authorization[7:]).digest())
         if grant is not None:
             return grant
-    token = presented(authorization.decode("latin-1"))
+    token = parse_token(authorization.decode("latin-1"))
     return snapshot.grants.get(hashlib.sha256(token.encode()).digest())
 
 
-def refusal(name: str, path: bytes, detail: str, *, fix: str = "", headers: dict[str, str] | None = None) -> bytes:
+def build_error_response(
+    name: str, path: bytes, detail: str, *, fix: str = "", headers: dict[str, str] | None = None
+) -> bytes:
     """Return a refusal as HTTP headers and body, without the status line and the headers that change every second."""
-    body = document(name, path.decode("latin-1"), detail, fix=fix)
-    told = {"Content-Type": MEDIA_TYPE, "Content-Length": str(len(body)), **(headers or {}), **REFUSED_WITH}
-    return encode_headers(told) + b"\r\n" + body
+    body = build_body(name, path.decode("latin-1"), detail, fix=fix)
+    all_headers = {"Content-Type": MEDIA_TYPE, "Content-Length": str(len(body)), **(headers or {}), **ERROR_HEADERS}
+    return encode_headers(all_headers) + b"\r\n" + body
 
 
-def status_of(name: str) -> int:
+def get_status(name: str) -> int:
     return KINDS[name].status

@@ -10,78 +10,78 @@ from typing import Any
 
 from django.http import HttpRequest, HttpResponse
 
-from api.bearer import presented
-from api.etags import unchanged
+from api.bearer import parse_token
+from api.etags import is_unchanged
 from api.live import access, signed_settings
 from registry.live import settings_query, wire
 from registry.live.settings_query import Grant, ServedRelease
 
-PERSONAL = "A personal token can't read live settings. Ask an administrator for a service token."
-MAX_QUESTION_SIZE = 200_000
+PERSONAL_TOKEN = "A personal token can't read live settings. Ask an administrator for a service token."
+MAX_BODY_SIZE = 200_000
 
 
 @dataclass(frozen=True, slots=True)
-class NotHeard(Exception):
+class AccessError(Exception):
     """Raised when a client may not read any settings."""
 
     status: int
     detail: str
 
 
-def digest(request: HttpRequest, *headers: str) -> str:
+def hash_request_token(request: HttpRequest, *headers: str) -> str:
     """Return the digest of the token in `Authorization` or in one of these headers, or "" if there is none."""
     tokens = [
-        _authorization(request.headers.get("Authorization", "")),
+        _parse_authorization(request.headers.get("Authorization", "")),
         *(request.headers.get(name, "") for name in headers),
     ]
-    return digest_of(next((each.strip() for each in tokens if each.strip()), ""))
+    return hash_token(next((token.strip() for token in tokens if token.strip()), ""))
 
 
-def digest_of(token: str) -> str:
+def hash_token(token: str) -> str:
     return hashlib.sha256(token.encode(errors="replace")).hexdigest() if token else ""
 
 
-def grant(presented_digest: str) -> Grant:
+def load_grant(token_digest: str) -> Grant:
     """Return the releases that this token may read: those of its system's integrations. Uses one SQL statement."""
-    found = settings_query.load_full_grant(presented_digest) if presented_digest else None
-    if found is None or not found.is_valid:
-        raise NotHeard(401, access.OPENS_NOTHING if presented_digest else access.NOTHING_SENT)
-    if not found.is_service:
-        raise NotHeard(403, PERSONAL)
-    return found
+    grant = settings_query.load_full_grant(token_digest) if token_digest else None
+    if grant is None or not grant.is_valid:
+        raise AccessError(401, access.TOKEN_INVALID if token_digest else access.TOKEN_MISSING)
+    if not grant.is_service:
+        raise AccessError(403, PERSONAL_TOKEN)
+    return grant
 
 
-def settings(release: ServedRelease) -> dict[str, Any]:
+def parse_settings(release: ServedRelease) -> dict[str, Any]:
     """Parse the body of a release. Clients of other protocols don't take part in rollouts."""
-    read: dict[str, Any] = json.loads(release.body)
-    read.pop("rollout", None)
-    return read
+    settings: dict[str, Any] = json.loads(release.body)
+    settings.pop("rollout", None)
+    return settings
 
 
-def newest(found: Grant) -> int:
+def get_newest_number(grant: Grant) -> int:
     """Return the highest release number in the grant, or 0 if there are no releases."""
-    return max((each.number for each in found.releases), default=0)
+    return max((release.number for release in grant.releases), default=0)
 
 
-def question(request: HttpRequest) -> dict[str, Any]:
+def parse_body(request: HttpRequest) -> dict[str, Any]:
     """Return the JSON object in the request body. Raise ValueError with a description of the problem."""
     length = request.headers.get("Content-Length", "0")
-    if length.isdigit() and int(length) > MAX_QUESTION_SIZE:
-        raise ValueError(f"the body has more than {MAX_QUESTION_SIZE:,} bytes")
+    if length.isdigit() and int(length) > MAX_BODY_SIZE:
+        raise ValueError(f"the body has more than {MAX_BODY_SIZE:,} bytes")
     if not request.body.strip():
         return {}
     try:
-        asked = json.loads(request.body)
+        body = json.loads(request.body)
     except (ValueError, RecursionError):
         raise ValueError("the body is not JSON") from None
-    if not isinstance(asked, dict):
+    if not isinstance(body, dict):
         raise ValueError("the body is not an object")
-    return asked
+    return body
 
 
-def answer(
+def respond(
     request: HttpRequest,
-    found: Grant,
+    grant: Grant,
     body: bytes,
     content_type: str,
     tag: str,
@@ -90,25 +90,25 @@ def answer(
     """Return the body with its ETag, or 304 if the client has it. The use of the token is recorded after
     the response.
     """
-    sent = {**wire.build_headers(tag), **(headers or {})}
-    if unchanged(request.headers.get("If-None-Match"), tag):
-        return signed_settings.held(found, sent)
-    return signed_settings.whole(request, found, body, content_type, sent)
+    response_headers = {**wire.build_headers(tag), **(headers or {})}
+    if is_unchanged(request.headers.get("If-None-Match"), tag):
+        return signed_settings.not_modified_response(grant, response_headers)
+    return signed_settings.full_response(request, grant, body, content_type, response_headers)
 
 
-def written(value: Any) -> bytes:
+def dump_json(value: Any) -> bytes:
     """Return compact JSON in UTF-8."""
     return json.dumps(value, ensure_ascii=False, separators=(",", ":")).encode(errors="replace")
 
 
-def _authorization(header: str) -> str:
+def _parse_authorization(header: str) -> str:
     """Return the token of a Bearer header, or the password of a Basic header."""
-    if token := presented(header):
+    if token := parse_token(header):
         return token
-    scheme, _, packed = header.strip().partition(" ")
+    scheme, _, encoded = header.strip().partition(" ")
     if scheme.lower() != "basic":
         return ""
     try:
-        return base64.b64decode(packed.strip(), validate=True).decode().partition(":")[2]
+        return base64.b64decode(encoded.strip(), validate=True).decode().partition(":")[2]
     except (binascii.Error, ValueError):
         return "?"

@@ -6,11 +6,11 @@ from rest_framework.response import Response
 from rest_framework.views import APIView
 
 from api import bodies
-from api.auth import Service
-from api.endpoints import said
+from api.auth import ServiceCaller
+from api.endpoints import json_response
 from api.live import shapes
-from api.openapi_decorators import described
-from api.permissions import Services
+from api.openapi_decorators import describe
+from api.permissions import IsService
 from registry.models.instances import LATENCY_BUCKETS_MS, REPORT_EVERY_SECONDS
 from registry.services.live import instances
 from registry.services.live.instances import Breaker, Counters, IntegrationReport, Refusal
@@ -19,10 +19,10 @@ from registry.services.live.instances import Breaker, Counters, IntegrationRepor
 class InstanceReports(APIView):
     """Reports of instances."""
 
-    permission_classes: list[type[BasePermission]] = [Services]
+    permission_classes: list[type[BasePermission]] = [IsService]
     metadata_class = None
 
-    @described(
+    @describe(
         shapes.ReportTaken,
         "malformed",
         "too-large",
@@ -38,21 +38,23 @@ class InstanceReports(APIView):
         Send a report after each change and every `report_every_seconds`. After three missing reports the instance is
         silent. A client that can take part in rollouts sends the header `X-Settings-Features: rollouts`.
         """
-        told = bodies.shaped(request, shapes.InstanceReport)
+        report = bodies.parse_body(request, shapes.InstanceReport)
         by = request.user
-        assert isinstance(by, Service)
+        assert isinstance(by, ServiceCaller)
         assert by.token.system is not None
         assert by.token.environment is not None
         instances.report(
             system=by.token.system,
             environment=by.token.environment,
-            instance=told.instance,
-            sdk=told.sdk,
+            instance=report.instance,
+            sdk=report.sdk,
             follows_rollouts="rollouts" in map(str.strip, request.headers.get("X-Settings-Features", "").split(",")),
-            started_at=told.started_at,
-            integrations={slug: _reported(each) for slug, each in told.integrations.items()},
+            started_at=report.started_at,
+            integrations={
+                slug: _convert_report(integration_report) for slug, integration_report in report.integrations.items()
+            },
         )
-        return said(
+        return json_response(
             shapes.ReportTaken(
                 report_every_seconds=REPORT_EVERY_SECONDS,
                 latency_buckets_ms=[*LATENCY_BUCKETS_MS],
@@ -61,17 +63,17 @@ class InstanceReports(APIView):
         )
 
 
-def _reported(told: shapes.IntegrationReport) -> IntegrationReport:
+def _convert_report(report: shapes.IntegrationReport) -> IntegrationReport:
     return IntegrationReport(
-        release=told.release,
-        content_hash=told.content_hash or "",
-        applied_at=told.applied_at,
-        refused=Refusal(told.refused.release, told.refused.reason) if told.refused else None,
-        breakers={name: Breaker(each.state, each.since) for name, each in told.breakers.items()},
-        counters={name: _counters(each) for name, each in told.counters.items()},
+        release=report.release,
+        content_hash=report.content_hash or "",
+        applied_at=report.applied_at,
+        refused=Refusal(report.refused.release, report.refused.reason) if report.refused else None,
+        breakers={name: Breaker(breaker.state, breaker.since) for name, breaker in report.breakers.items()},
+        counters={name: _convert_counters(counters) for name, counters in report.counters.items()},
     )
 
 
-def _counters(told: shapes.CounterReport) -> Counters:
-    latency = (*told.latency.buckets, told.latency.sum_ms) if told.latency else ()
-    return Counters(**told.model_dump(exclude={"latency"}), latency=latency)
+def _convert_counters(report: shapes.CounterReport) -> Counters:
+    latency = (*report.latency.buckets, report.latency.sum_ms) if report.latency else ()
+    return Counters(**report.model_dump(exclude={"latency"}), latency=latency)

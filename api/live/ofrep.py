@@ -24,37 +24,39 @@ class Evaluation(View):
     @method_decorator(csrf_exempt)
     def dispatch(self, request: HttpRequest, *args: Any, **place: Any) -> HttpResponse:
         if request.method != "POST":
-            return refusal(405, "Send POST.", headers={"Allow": "POST"}, **place)
+            return error_response(405, "Send POST.", headers={"Allow": "POST"}, **place)
         try:
-            grant = holders.grant(holders.digest(request, "X-API-Key"))
-        except holders.NotHeard as refused:
-            needed = {"WWW-Authenticate": 'Bearer realm="registry"'} if refused.status == 401 else {}
-            return refusal(refused.status, refused.detail, headers=needed, **place)
+            grant = holders.load_grant(holders.hash_request_token(request, "X-API-Key"))
+        except holders.AccessError as error:
+            challenge = {"WWW-Authenticate": 'Bearer realm="registry"'} if error.status == 401 else {}
+            return error_response(error.status, error.detail, headers=challenge, **place)
         try:
-            asked = holders.question(request)
+            body = holders.parse_body(request)
         except ValueError as unreadable:
-            return refusal(400, f"{str(unreadable).capitalize()}.", code="PARSE_ERROR", **place)
-        if not isinstance(asked.get("context", {}), dict):
-            return refusal(400, "The context is not an object.", code="INVALID_CONTEXT", **place)
+            return error_response(400, f"{str(unreadable).capitalize()}.", code="PARSE_ERROR", **place)
+        if not isinstance(body.get("context", {}), dict):
+            return error_response(400, "The context is not an object.", code="INVALID_CONTEXT", **place)
         self.grant = grant
         return super().dispatch(request, *args, **place)  # type: ignore[return-value]
 
 
-class One(Evaluation):
+class SingleEvaluation(Evaluation):
     """Evaluates one flag."""
 
     def post(self, request: HttpRequest, key: str) -> HttpResponse:
         for release in self.grant.releases:
             if key == release.integration or key.startswith(f"{release.integration}."):
-                settings = holders.settings(release)
-                found = next((each for name, each in values(release.integration, settings) if name == key), None)
-                if found is not None:
-                    body = holders.written(flag(key, found, release, settings))
-                    return sent(request, self.grant, body)
-        return refusal(404, "No such setting is served to this token.", code="FLAG_NOT_FOUND", key=key)
+                settings = holders.parse_settings(release)
+                flag_value = next(
+                    (value for name, value in list_flags(release.integration, settings) if name == key), None
+                )
+                if flag_value is not None:
+                    body = holders.dump_json(build_flag(key, flag_value, release, settings))
+                    return respond(request, self.grant, body)
+        return error_response(404, "No such setting is served to this token.", code="FLAG_NOT_FOUND", key=key)
 
 
-class All(Evaluation):
+class BulkEvaluation(Evaluation):
     """Evaluates all flags. The response names no event stream, because browsers can't authenticate with it, and a
     provider that has a stream never polls.
     """
@@ -62,28 +64,30 @@ class All(Evaluation):
     def post(self, request: HttpRequest) -> HttpResponse:
         grant, flags = self.grant, []
         for release in grant.releases:
-            settings = holders.settings(release)
-            flags += [flag(key, each, release, settings) for key, each in values(release.integration, settings)]
+            settings = holders.parse_settings(release)
+            flags += [
+                build_flag(key, value, release, settings) for key, value in list_flags(release.integration, settings)
+            ]
         metadata = {"system": grant.system, "environment": grant.environment}
-        body = holders.written({"flags": flags, "metadata": metadata, "eventStreams": []})
-        return sent(request, grant, body)
+        body = holders.dump_json({"flags": flags, "metadata": metadata, "eventStreams": []})
+        return respond(request, grant, body)
 
 
-def values(integration: str, settings: dict[str, Any]) -> Iterator[tuple[str, Any]]:
+def list_flags(integration: str, settings: dict[str, Any]) -> Iterator[tuple[str, Any]]:
     """Yield each key with its value: for the integration, each contract, each part of a contract and each setting."""
     yield integration, settings
     for name, contract in settings["contracts"].items():
-        yield from _below(f"{integration}.{name}", contract)
+        yield from _flatten(f"{integration}.{name}", contract)
 
 
-def _below(key: str, value: Any) -> Iterator[tuple[str, Any]]:
+def _flatten(key: str, value: Any) -> Iterator[tuple[str, Any]]:
     yield key, value
     if isinstance(value, dict):
-        for name, each in value.items():
-            yield from _below(f"{key}.{name}", each)
+        for name, child in value.items():
+            yield from _flatten(f"{key}.{name}", child)
 
 
-def flag(key: str, value: Any, release: ServedRelease, settings: dict[str, Any]) -> dict[str, Any]:
+def build_flag(key: str, value: Any, release: ServedRelease, settings: dict[str, Any]) -> dict[str, Any]:
     """Return the evaluation of one flag. Its variant is the release."""
     return {
         "key": key,
@@ -99,15 +103,15 @@ def flag(key: str, value: Any, release: ServedRelease, settings: dict[str, Any])
     }
 
 
-def sent(request: HttpRequest, grant: Grant, body: bytes) -> HttpResponse:
-    tag = wire.compute_document_etag(holders.newest(grant), body)
-    return holders.answer(request, grant, body, "application/json", tag, {"Vary": "Authorization, X-API-Key"})
+def respond(request: HttpRequest, grant: Grant, body: bytes) -> HttpResponse:
+    tag = wire.compute_document_etag(holders.get_newest_number(grant), body)
+    return holders.respond(request, grant, body, "application/json", tag, {"Vary": "Authorization, X-API-Key"})
 
 
-def refusal(
+def error_response(
     status: int, detail: str, *, code: str = "GENERAL", headers: dict[str, str] | None = None, **place: str
 ) -> HttpResponse:
     """Return an error in the protocol's format, with the flag's key if the request named one."""
-    body = holders.written({**place, "errorCode": code, "errorDetails": detail})
-    said = {"Cache-Control": "private, no-store", "Vary": "Authorization, X-API-Key", **(headers or {})}
-    return HttpResponse(body, status=status, content_type="application/json", headers=said)
+    body = holders.dump_json({**place, "errorCode": code, "errorDetails": detail})
+    response_headers = {"Cache-Control": "private, no-store", "Vary": "Authorization, X-API-Key", **(headers or {})}
+    return HttpResponse(body, status=status, content_type="application/json", headers=response_headers)

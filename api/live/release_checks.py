@@ -7,15 +7,15 @@ from rest_framework.request import Request
 from rest_framework.response import Response
 
 from api import query_params
-from api.endpoints import Endpoint, integration, named, said
-from api.live.releases import environment
-from api.openapi_decorators import described, query
+from api.endpoints import Endpoint, get_integration, get_version, json_response
+from api.live.releases import get_environment
+from api.openapi_decorators import describe, query_parameter
 from api.shapes import Shape
 from registry.services.live import release_checks
 
 PARAMETERS = (
-    query("environment", "The slug of the environment. Required."),
-    query("version", "A version such as 1.2, or draft or in-force. Default: the newest"),
+    query_parameter("environment", "The slug of the environment. Required."),
+    query_parameter("version", "A version such as 1.2, or draft or in-force. Default: the newest"),
 )
 
 
@@ -69,24 +69,24 @@ class RetirementChecks(Shape):
 class CanRelease(Endpoint):
     """Whether a version can be released."""
 
-    @described(ReleaseChecks, "not-found", "invalid", parameters=PARAMETERS, operation_id="can_release")
+    @describe(ReleaseChecks, "not-found", "invalid", parameters=PARAMETERS, operation_id="can_release")
     def get(self, request: Request, slug: str) -> Response:
         """Check approval, promotion, instances, circuit breakers, alerts, dead letters and overrides.
 
         Nothing is released. CI can use `python -m integration_registry can-release`, which is part of the SDK.
         """
-        owner = integration(slug)
-        wanted = query_params.of(request, {"environment": (), "version": ()})
-        place = environment(wanted["environment"])
-        found = named(owner, wanted["version"]).revision if wanted["version"] else owner.current
-        assert found is not None
-        checks = release_checks.check_release(owner, found, place)
-        return said(
+        owner = get_integration(slug)
+        params = query_params.parse(request, {"environment": (), "version": ()})
+        target_environment = get_environment(params["environment"])
+        revision = get_version(owner, params["version"]).revision if params["version"] else owner.current
+        assert revision is not None
+        checks = release_checks.check_release(owner, revision, target_environment)
+        return json_response(
             ReleaseChecks(
                 can_release=release_checks.is_possible(checks),
-                version=found.version,
-                environment=place.slug,
-                checks=[ReleaseCheck(**asdict(each)) for each in checks],
+                version=revision.version,
+                environment=target_environment.slug,
+                checks=[ReleaseCheck(**asdict(check)) for check in checks],
             )
         )
 
@@ -94,12 +94,13 @@ class CanRelease(Endpoint):
 class CanRetire(Endpoint):
     """Whether an integration can be retired."""
 
-    @described(RetirementChecks, "not-found", operation_id="can_retire")
+    @describe(RetirementChecks, "not-found", operation_id="can_retire")
     def get(self, request: Request, slug: str) -> Response:
         """Check for open reviews, instances that still use the settings, and open dead letters."""
-        checks = release_checks.check_retirement(integration(slug))
-        return said(
+        checks = release_checks.check_retirement(get_integration(slug))
+        return json_response(
             RetirementChecks(
-                can_retire=release_checks.is_possible(checks), checks=[ReleaseCheck(**asdict(each)) for each in checks]
+                can_retire=release_checks.is_possible(checks),
+                checks=[ReleaseCheck(**asdict(check)) for check in checks],
             )
         )

@@ -4,73 +4,75 @@ from django.http import HttpRequest, HttpResponse
 from django.http.response import HttpResponseBase
 
 from api.live import holders
-from api.live.signed_settings import reading
-from api.problems import problem, token_needed
+from api.live.signed_settings import settings_view
+from api.problems import problem_response, token_needed_response
 from registry import dialects
 from registry.dialects import Dialect, Rendering
 from registry.live import wire
 from registry.live.settings_query import Grant, ServedRelease
 
 
-@reading
-def file(request: HttpRequest, slug: str, dialect: str) -> HttpResponseBase:
+@settings_view
+def download(request: HttpRequest, slug: str, dialect: str) -> HttpResponseBase:
     """Return the settings of an integration as a configuration file in this dialect."""
-    found = _found(request, slug, dialect)
-    if isinstance(found, HttpResponse):
-        return found
-    grant, release, chosen, rendering = found
+    resolved = _resolve(request, slug, dialect)
+    if isinstance(resolved, HttpResponse):
+        return resolved
+    grant, release, selected_dialect, rendering = resolved
     body = rendering.text.encode()
     headers = {
         "Link": f'<{request.path}/losses>; rel="describedby"; type="application/json"',
-        "Content-Disposition": f'inline; filename="{slug}{chosen.ending}"',
+        "Content-Disposition": f'inline; filename="{slug}{selected_dialect.ending}"',
         "X-Settings-Losses": str(len(rendering.losses)),
     }
-    content_type = f"{chosen.media_type}; charset=utf-8"
-    return holders.answer(request, grant, body, content_type, wire.compute_document_etag(release.number, body), headers)
+    content_type = f"{selected_dialect.media_type}; charset=utf-8"
+    return holders.respond(
+        request, grant, body, content_type, wire.compute_document_etag(release.number, body), headers
+    )
 
 
-@reading
+@settings_view
 def losses(request: HttpRequest, slug: str, dialect: str) -> HttpResponseBase:
     """Return the differences between the settings and what the library does."""
-    found = _found(request, slug, dialect)
-    if isinstance(found, HttpResponse):
-        return found
-    grant, release, chosen, rendering = found
-    body = holders.written(
+    resolved = _resolve(request, slug, dialect)
+    if isinstance(resolved, HttpResponse):
+        return resolved
+    grant, release, selected_dialect, rendering = resolved
+    body = holders.dump_json(
         {
-            "dialect": chosen.name,
-            "applies": chosen.applies,
-            "how": chosen.how,
+            "dialect": selected_dialect.name,
+            "applies": selected_dialect.applies,
+            "how": selected_dialect.how,
             "release": release.number,
             "losses": [
-                {"path": each.path, "said": each.said, "instead": each.instead, "severity": each.severity}
-                for each in rendering.losses
+                {"path": loss.path, "said": loss.said, "instead": loss.instead, "severity": loss.severity}
+                for loss in rendering.losses
             ],
         }
     )
-    return holders.answer(request, grant, body, "application/json", wire.compute_document_etag(release.number, body))
+    return holders.respond(request, grant, body, "application/json", wire.compute_document_etag(release.number, body))
 
 
-def _found(
+def _resolve(
     request: HttpRequest, slug: str, dialect: str
 ) -> HttpResponse | tuple[Grant, ServedRelease, Dialect, Rendering]:
     try:
-        grant = holders.grant(holders.digest(request))
-    except holders.NotHeard as refused:
-        if refused.status == 401:
-            return token_needed(request, refused.detail)
-        return problem(request, "not-allowed", refused.detail)
-    release = next((each for each in grant.releases if each.integration == slug), None)
+        grant = holders.load_grant(holders.hash_request_token(request))
+    except holders.AccessError as error:
+        if error.status == 401:
+            return token_needed_response(request, error.detail)
+        return problem_response(request, "not-allowed", error.detail)
+    release = next((candidate for candidate in grant.releases if candidate.integration == slug), None)
     if release is None:
-        return problem(request, "not-found", "This token can't read settings of this integration.")
-    chosen = dialects.find(dialect)
-    if chosen is None:
-        fix = f"Valid values: {', '.join(each.name for each in dialects.DIALECTS)}."
-        return problem(request, "not-found", "There is no such dialect.", fix=fix)
-    settings = holders.settings(release)
+        return problem_response(request, "not-found", "This token can't read settings of this integration.")
+    selected_dialect = dialects.find(dialect)
+    if selected_dialect is None:
+        fix = f"Valid values: {', '.join(option.name for option in dialects.DIALECTS)}."
+        return problem_response(request, "not-found", "There is no such dialect.", fix=fix)
+    settings = holders.parse_settings(release)
     contract = request.GET.get("contract", "")
     if contract:
         if contract not in settings["contracts"]:
-            return problem(request, "not-found", "These settings have no contract of that name.")
+            return problem_response(request, "not-found", "These settings have no contract of that name.")
         settings["contracts"] = {contract: settings["contracts"][contract]}
-    return grant, release, chosen, chosen.write(settings)
+    return grant, release, selected_dialect, selected_dialect.write(settings)

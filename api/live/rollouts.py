@@ -5,12 +5,12 @@ from rest_framework.request import Request
 from rest_framework.response import Response
 
 from api import bodies
-from api.auth import person
-from api.endpoints import Endpoint, integration, said
+from api.auth import get_person
+from api.endpoints import Endpoint, get_integration, json_response
 from api.live import shapes
-from api.live.releases import REFUSALS, environment
-from api.openapi_decorators import described
-from api.problems import Refused
+from api.live.releases import PROBLEMS, get_environment
+from api.openapi_decorators import describe
+from api.problems import ApiError
 from registry import permissions
 from registry.models import Rollout
 from registry.record.findings import Problem
@@ -20,70 +20,78 @@ from registry.services.live import rollouts
 class RolloutList(Endpoint):
     """Rollouts of an integration."""
 
-    @described(shapes.Rollouts, "not-found", operation_id="list_rollouts")
+    @describe(shapes.Rollouts, "not-found", operation_id="list_rollouts")
     def get(self, request: Request, slug: str) -> Response:
         """List the last hundred rollouts, newest first."""
-        found = Rollout.objects.filter(integration=integration(slug)).with_related().without_documents()
-        return said(shapes.Rollouts(items=[_shape(each) for each in found[:100]]))
+        queryset = Rollout.objects.filter(integration=get_integration(slug)).with_related().without_documents()
+        return json_response(shapes.Rollouts(items=[_serialize_rollout(rollout) for rollout in queryset[:100]]))
 
-    @described(shapes.Rollout, *REFUSALS, status=201, request=shapes.NewRollout, operation_id="start_rollout")
+    @describe(shapes.Rollout, *PROBLEMS, status=201, request=shapes.NewRollout, operation_id="start_rollout")
     def post(self, request: Request, slug: str) -> Response:
         """Release a version to a share of the instances first. Approvers only.
 
         After `minutes`, it is released to all instances. If errors rise, it is rolled back automatically.
         """
-        by, owner = person(request), integration(slug)
+        by, owner = get_person(request), get_integration(slug)
         permissions.require_releaser(by)
-        body = bodies.shaped(request, shapes.NewRollout)
+        body = bodies.parse_body(request, shapes.NewRollout)
         major, minor = map(int, body.revision.split("."))
         revision = owner.revisions.filter(major=major, minor=minor, approved_at__isnull=False).first()
         if revision is None:
-            raise Refused(
+            raise ApiError(
                 "invalid", errors=[Problem("revision", "is not an approved version", "See the list of versions.")]
             )
         plan = rollouts.Plan(body.percent, body.minutes, body.tolerance_percent)
         started = rollouts.start(
-            revision, environment(body.environment), plan, by=by, reason=body.reason, seen_release=body.seen
+            revision, get_environment(body.environment), plan, by=by, reason=body.reason, seen_release=body.seen
         )
-        return said(_shape(started), status=201)
+        return json_response(_serialize_rollout(started), status=201)
 
 
-class OneRollout(Endpoint):
+class RolloutDetail(Endpoint):
     """A rollout."""
 
-    @described(shapes.Rollout, "not-found", operation_id="get_rollout")
+    @describe(shapes.Rollout, "not-found", operation_id="get_rollout")
     def get(self, request: Request, slug: str, key: int) -> Response:
         """Get the state of a rollout, and the errors with both versions."""
-        return said(_shape(_find(slug, key)))
+        return json_response(_serialize_rollout(_get_rollout(slug, key)))
 
 
 class CompleteRollout(Endpoint):
     """Complete a rollout."""
 
-    @described(shapes.Rollout, *REFUSALS, request=shapes.EndOfRollout, operation_id="complete_rollout")
+    @describe(shapes.Rollout, *PROBLEMS, request=shapes.EndOfRollout, operation_id="complete_rollout")
     def post(self, request: Request, slug: str, key: int) -> Response:
         """Release the version to all instances now. Approvers only."""
-        by, found = person(request), _find(slug, key)
+        by, rollout = get_person(request), _get_rollout(slug, key)
         permissions.require_releaser(by)
-        return said(_shape(rollouts.complete(found, by=by, note=bodies.shaped(request, shapes.EndOfRollout).note)))
+        return json_response(
+            _serialize_rollout(
+                rollouts.complete(rollout, by=by, note=bodies.parse_body(request, shapes.EndOfRollout).note)
+            )
+        )
 
 
 class RollBackRollout(Endpoint):
     """Roll back a rollout."""
 
-    @described(shapes.Rollout, *REFUSALS, request=shapes.EndOfRollout, operation_id="roll_back_rollout")
+    @describe(shapes.Rollout, *PROBLEMS, request=shapes.EndOfRollout, operation_id="roll_back_rollout")
     def post(self, request: Request, slug: str, key: int) -> Response:
         """Return all instances to the previous version. On-call engineers and approvers only."""
-        by, found = person(request), _find(slug, key)
+        by, rollout = get_person(request), _get_rollout(slug, key)
         permissions.require_rollout_stopper(by)
-        return said(_shape(rollouts.roll_back(found, by=by, note=bodies.shaped(request, shapes.EndOfRollout).note)))
+        return json_response(
+            _serialize_rollout(
+                rollouts.roll_back(rollout, by=by, note=bodies.parse_body(request, shapes.EndOfRollout).note)
+            )
+        )
 
 
-def _find(slug: str, key: int) -> Rollout:
+def _get_rollout(slug: str, key: int) -> Rollout:
     return get_object_or_404(Rollout.objects.with_related().without_documents(), integration__slug=slug, pk=key)
 
 
-def _shape(row: Rollout) -> shapes.Rollout:
+def _serialize_rollout(row: Rollout) -> shapes.Rollout:
     return shapes.Rollout(
         id=row.pk,
         environment=row.environment.slug,

@@ -5,7 +5,7 @@ from typing import Any, Literal
 
 from pydantic import Field
 
-from api.shapes import Moment, Reason, ReleaseKind, ReleaseNumber, Seen, Shape, Text, Total, Uptake
+from api.shapes import Reason, ReleaseKind, ReleaseNumber, SeenRelease, Shape, Text, Timestamp, Total, Uptake
 from registry.models.instances import LATENCY_BUCKETS_MS
 from registry.record.contracts import ErrorRow
 from registry.record.policy import CircuitBreaker, RateLimit, Retry, Timeouts
@@ -260,7 +260,7 @@ class BreakerReport(Shape):
 
     state: Literal["closed", "open", "half_open", "forced_open", "forced_closed"]
     """The current state."""
-    since: Moment
+    since: Timestamp
     """When it entered this state."""
 
 
@@ -305,7 +305,7 @@ class IntegrationReport(Shape):
     """The release it uses. Null if it uses its own default values."""
     content_hash: str | None = Field(default=None, pattern="^[0-9a-f]{64}$")
     """The `content_hash` of that release."""
-    applied_at: Moment | None = None
+    applied_at: Timestamp | None = None
     """When it was applied."""
     refused: RefusedRelease | None = None
     """A newer release that it refused."""
@@ -322,7 +322,7 @@ class InstanceReport(Shape):
     """The ID of the process. It has to stay the same while the process runs."""
     sdk: str = Field(min_length=1, max_length=200, examples=["python 0.1.0"])
     """The name and version of the SDK."""
-    started_at: Moment
+    started_at: Timestamp
     """When the process started. Its totals count from then."""
     integrations: dict[str, IntegrationReport] = Field(max_length=200)
     """The status by integration."""
@@ -386,7 +386,7 @@ class RollBack(Shape):
     """The number of the older release."""
     reason: Reason
     """Why. It is stored with the release."""
-    seen: Seen
+    seen: SeenRelease
     """The number of the current release, as you know it. If it has changed, the response is 409."""
 
 
@@ -397,7 +397,7 @@ class Promotion(Shape):
     """The slug of an environment that is released by promotion."""
     reason: Reason = ""
     """The reason, if any."""
-    seen: Seen
+    seen: SeenRelease
     """The number of the current release there, or 0 if there is none. If it has changed, the response is 409."""
 
 
@@ -414,7 +414,7 @@ class NewOverride(Shape):
     """Why. Everyone can read it."""
     minutes: int = Field(default=60, strict=True)
     """The duration, up to 480 minutes."""
-    seen: Seen
+    seen: SeenRelease
     """The number of the current release, as you know it. If it has changed, the response is 409."""
 
 
@@ -476,7 +476,7 @@ class NewRollout(Shape):
     """By how many percentage points their error rate may exceed that of the others, from 0 to 50."""
     reason: Reason = ""
     """The reason, if any."""
-    seen: Seen
+    seen: SeenRelease
     """The number of the current release, as you know it. If it has changed, the response is 409."""
 
 

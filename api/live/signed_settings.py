@@ -13,10 +13,10 @@ from django.http import HttpRequest, HttpResponse
 from django.http.response import HttpResponseBase
 from django.views.decorators.csrf import csrf_exempt
 
-from api.bearer import presented
-from api.etags import unchanged
+from api.bearer import parse_token
+from api.etags import is_unchanged
 from api.live import access
-from api.problems import problem, token_needed
+from api.problems import problem_response, token_needed_response
 from registry.live import settings_query, wire
 from registry.live.settings_query import Grant
 from registry.record.findings import Problem
@@ -24,7 +24,7 @@ from registry.record.findings import Problem
 View = Callable[..., HttpResponseBase]
 
 
-class NotedAfterwards(HttpResponse):
+class TokenUseResponse(HttpResponse):
     """A response that records the use of the token after it was sent."""
 
     grant: Grant | None = None
@@ -35,100 +35,102 @@ class NotedAfterwards(HttpResponse):
         super().close()
 
 
-def reading(view: View) -> View:
+def settings_view(view: View) -> View:
     """Restrict a view to GET and HEAD, and prevent that its responses are cached for other tokens."""
 
     @csrf_exempt
     @wraps(view)
-    def guarded(request: HttpRequest, **place: str) -> HttpResponseBase:
+    def wrapper(request: HttpRequest, **kwargs: str) -> HttpResponseBase:
         if request.method not in ("GET", "HEAD"):
-            return problem(request, "method-not-allowed", headers={"Allow": "GET, HEAD"})
-        response = view(request, **place) if "Authorization" in request.headers else token_needed(request)
-        for name, value in access.REFUSED_WITH.items():
+            return problem_response(request, "method-not-allowed", headers={"Allow": "GET, HEAD"})
+        response = view(request, **kwargs) if "Authorization" in request.headers else token_needed_response(request)
+        for name, value in access.ERROR_HEADERS.items():
             response.headers.setdefault(name, value)
         return response
 
-    return guarded
+    return wrapper
 
 
-@reading
-def one(request: HttpRequest, slug: str) -> HttpResponseBase:
+@settings_view
+def integration_settings(request: HttpRequest, slug: str) -> HttpResponseBase:
     """Return the settings of one integration in the token's environment."""
-    grant = settings_query.load_grant(_digest(request), slug)
-    if refused := _refused(request, grant):
-        return refused
+    grant = settings_query.load_grant(_hash_token(request), slug)
+    if error_response := _check_grant(request, grant):
+        return error_response
     assert grant is not None
     if not grant.releases:
-        return problem(request, "not-found", access.NOT_SERVED)
+        return problem_response(request, "not-found", access.NOT_SERVED)
     [release] = grant.releases
     headers = wire.build_headers(release.etag, key_id=release.key_id, signature=release.signature)
-    return _answer(request, grant, release.body, headers, release.number)
+    return _respond(request, grant, release.body, headers, release.number)
 
 
-@reading
-def every(request: HttpRequest) -> HttpResponseBase:
+@settings_view
+def all_settings(request: HttpRequest) -> HttpResponseBase:
     """Return the settings of all integrations of the token's system, as one document."""
-    grant = settings_query.load_full_grant(_digest(request))
-    if refused := _refused(request, grant):
-        return refused
+    grant = settings_query.load_full_grant(_hash_token(request))
+    if error_response := _check_grant(request, grant):
+        return error_response
     assert grant is not None
     body = wire.build_document(
-        grant.system, grant.environment, [(each.integration, each.body) for each in grant.releases]
+        grant.system, grant.environment, [(release.integration, release.body) for release in grant.releases]
     )
-    newest = max((each.number for each in grant.releases), default=0)
-    return _answer(request, grant, body, wire.build_headers(wire.compute_document_etag(newest, body)), newest)
+    newest = max((release.number for release in grant.releases), default=0)
+    return _respond(request, grant, body, wire.build_headers(wire.compute_document_etag(newest, body)), newest)
 
 
-@reading
+@settings_view
 def stream(request: HttpRequest) -> HttpResponseBase:
     """Refuse to stream. Only the front does so, because here each stream would block a thread."""
-    if refused := _refused(request, settings_query.load_grant(_digest(request), "")):
-        return refused
-    return problem(
+    if error_response := _check_grant(request, settings_query.load_grant(_hash_token(request), "")):
+        return error_response
+    return problem_response(
         request, "not-ready", "Releases are followed through the front process.", headers={"Retry-After": "5"}
     )
 
 
-def _digest(request: HttpRequest) -> str:
-    return hashlib.sha256(presented(request.headers.get("Authorization", "")).encode(errors="replace")).hexdigest()
+def _hash_token(request: HttpRequest) -> str:
+    return hashlib.sha256(parse_token(request.headers.get("Authorization", "")).encode(errors="replace")).hexdigest()
 
 
-def _refused(request: HttpRequest, grant: Grant | None) -> HttpResponse | None:
+def _check_grant(request: HttpRequest, grant: Grant | None) -> HttpResponse | None:
     if grant is None or not grant.is_valid:
-        return token_needed(request, access.OPENS_NOTHING)
+        return token_needed_response(request, access.TOKEN_INVALID)
     if not grant.is_service:
-        return problem(request, "not-allowed", access.PERSONAL, fix=access.PERSONAL_FIX)
+        return problem_response(request, "not-allowed", access.PERSONAL_TOKEN, fix=access.PERSONAL_TOKEN_FIX)
     return None
 
 
-def _answer(request: HttpRequest, grant: Grant, body: bytes, headers: dict[str, str], newest: int) -> HttpResponseBase:
+def _respond(request: HttpRequest, grant: Grant, body: bytes, headers: dict[str, str], newest: int) -> HttpResponseBase:
     etag = headers["ETag"]
     try:
-        wait = access.wait_of(request.META.get("QUERY_STRING", ""))
-    except access.BadQuery as bad:
-        return problem(request, "invalid", errors=[Problem(bad.name, bad.message, bad.fix)])
+        wait = access.parse_wait(request.META.get("QUERY_STRING", ""))
+    except access.BadQuery as error:
+        return problem_response(request, "invalid", errors=[Problem(error.name, error.message, error.fix)])
     is_old = wait is not None and not wait.is_over(newest, grant.counter)
-    if is_old or unchanged(request.headers.get("If-None-Match"), etag):
+    if is_old or is_unchanged(request.headers.get("If-None-Match"), etag):
         # Without this header, Django would add Content-Length: 0. In a 304 response, HTTP only allows the length of the
         # full body.
         length = {"Content-Length": str(len(body))}
-        return held(grant, {**wire.build_not_modified_headers(etag), **length})
-    return whole(request, grant, body, "application/json", headers)
+        return not_modified_response(grant, {**wire.build_not_modified_headers(etag), **length})
+    return full_response(request, grant, body, "application/json", headers)
 
 
-def whole(
+def full_response(
     request: HttpRequest, grant: Grant, body: bytes, content_type: str, headers: Mapping[str, str]
-) -> NotedAfterwards:
+) -> TokenUseResponse:
     """Return the body, or only its length for HEAD. The use of the token is recorded after the response."""
-    sent = b"" if request.method == "HEAD" else body
-    response = NotedAfterwards(sent, content_type=content_type, headers={"Content-Length": str(len(body)), **headers})
+    content = b"" if request.method == "HEAD" else body
+    response = TokenUseResponse(
+        content, content_type=content_type, headers={"Content-Length": str(len(body)), **headers}
+    )
     response.grant = grant
     return response
 
 
-def held(grant: Grant, headers: Mapping[str, str]) -> NotedAfterwards:
+def not_modified_response(grant: Grant, headers: Mapping[str, str]) -> TokenUseResponse:
     """Return 304 Not Modified. The use of the token is recorded after the response."""
-    response = NotedAfterwards(status=304, headers=dict(headers))
+    response = TokenUseResponse(status=304, headers=dict(headers))
     del response.headers["Content-Type"]
     response.grant = grant
     return response

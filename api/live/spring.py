@@ -20,7 +20,7 @@ from registry.live.settings_query import Grant, ServedRelease
 
 WITH_ORIGINS = "application/vnd.spring-cloud.config-server.v2+json"
 PREFIX = "registry"
-FORMS = {"yml": "text/plain", "yaml": "text/plain", "properties": "text/plain", "json": "application/json"}
+MEDIA_TYPES = {"yml": "text/plain", "yaml": "text/plain", "properties": "text/plain", "json": "application/json"}
 
 
 @dataclass(frozen=True, slots=True)
@@ -45,8 +45,12 @@ class Source:
 @csrf_exempt
 def environment(request: HttpRequest, name: str, profiles: str, label: str = "") -> HttpResponseBase:
     """Return the property sources of an application, the one with the highest precedence first."""
-    asked = ConfigRequest(_listed(name), _listed(profiles), _unwrapped(label) or None)
-    return _answered(request, [asked.names], lambda grant, sources: _environment(request, grant, sources, asked, name))
+    config_request = ConfigRequest(_split_names(name), _split_names(profiles), _restore_slashes(label) or None)
+    return _handle(
+        request,
+        [config_request.names],
+        lambda grant, sources: _respond_with_environment(request, grant, sources, config_request, name),
+    )
 
 
 @csrf_exempt
@@ -54,213 +58,223 @@ def file(request: HttpRequest, joined: str, form: str, label: str = "") -> HttpR
     """Return the same properties as one file. Its name joins application and profile with a hyphen:
     orders-to-payments-production.yml.
     """
-    return _answered(request, list(_names(joined)), lambda grant, sources: _file(request, grant, sources, form))
+    return _handle(
+        request,
+        list(_list_candidate_names(joined)),
+        lambda grant, sources: _respond_with_file(request, grant, sources, form),
+    )
 
 
 @csrf_exempt
-def nothing_here(request: HttpRequest, rest: str) -> HttpResponseBase:
+def not_found(request: HttpRequest, rest: str) -> HttpResponseBase:
     """Return 404 for other URLs, in the format of a Config Server."""
     if request.method not in ("GET", "HEAD"):
-        return _refusal(request, 405, "This URL is read-only.", {"Allow": "GET, HEAD"})
-    return _refusal(request, 404, "Ask for /spring/{application}/{profile}, or for a file such as .yml.", {})
+        return _error_response(request, 405, "This URL is read-only.", {"Allow": "GET, HEAD"})
+    return _error_response(request, 404, "Ask for /spring/{application}/{profile}, or for a file such as .yml.", {})
 
 
-def _answered(request: HttpRequest, wanted: list[list[str]], answer: Any) -> HttpResponseBase:
+def _handle(request: HttpRequest, candidate_names: list[list[str]], build_response: Any) -> HttpResponseBase:
     if request.method not in ("GET", "HEAD"):
-        return _refusal(request, 405, "This URL is read-only.", {"Allow": "GET, HEAD"})
+        return _error_response(request, 405, "This URL is read-only.", {"Allow": "GET, HEAD"})
     try:
-        grant = holders.grant(holders.digest(request, "X-Config-Token"))
-    except holders.NotHeard as refused:
-        needed = {"WWW-Authenticate": 'Basic realm="registry"'} if refused.status == 401 else {}
-        return _refusal(request, refused.status, refused.detail, needed)
-    for names in wanted:
-        if sources := _sources(grant, names):
-            made: HttpResponseBase = answer(grant, sources)
-            return made
-    return _refusal(request, 404, "This token can't read settings under this name.", {})
+        grant = holders.load_grant(holders.hash_request_token(request, "X-Config-Token"))
+    except holders.AccessError as error:
+        challenge = {"WWW-Authenticate": 'Basic realm="registry"'} if error.status == 401 else {}
+        return _error_response(request, error.status, error.detail, challenge)
+    for names in candidate_names:
+        if sources := _find_sources(grant, names):
+            response: HttpResponseBase = build_response(grant, sources)
+            return response
+    return _error_response(request, 404, "This token can't read settings under this name.", {})
 
 
-def _sources(grant: Grant, names: list[str]) -> list[Source]:
+def _find_sources(grant: Grant, names: list[str]) -> list[Source]:
     """Return the releases for these names. An integration's name selects its release, the name of the token's system
     selects all.
     """
-    chosen = [each for each in grant.releases if each.integration in names or grant.system in names]
-    read = [(each, holders.settings(each)) for each in chosen]
-    times = Counter(contract for _, settings in read for contract in settings["contracts"])
+    matching = [release for release in grant.releases if release.integration in names or grant.system in names]
+    parsed = [(release, holders.parse_settings(release)) for release in matching]
+    name_counts = Counter(contract for _, settings in parsed for contract in settings["contracts"])
     return [
-        Source(f"{PREFIX}:{release.integration}-{grant.environment}", release, settings, _properties(settings, times))
-        for release, settings in read
+        Source(
+            f"{PREFIX}:{release.integration}-{grant.environment}",
+            release,
+            settings,
+            _build_properties(settings, name_counts),
+        )
+        for release, settings in parsed
     ]
 
 
-def _properties(settings: dict[str, Any], times: Counter[str]) -> dict[str, Any]:
+def _build_properties(settings: dict[str, Any], name_counts: Counter[str]) -> dict[str, Any]:
     """Return the properties that resilience4j and Feign read, by contract name, and all settings below `registry`.
 
     If two integrations have a contract with the same name, the integration's name is prepended to keep them apart.
     """
     integration = settings["integration"]
-    named = {
-        name if times[name] == 1 else f"{integration}-{name}": each for name, each in settings["contracts"].items()
+    contracts = {
+        name if name_counts[name] == 1 else f"{integration}-{name}": contract
+        for name, contract in settings["contracts"].items()
     }
-    tree, _ = resilience4j.build_configuration(settings | {"contracts": named})
-    flat = dict(_flat(tree, ""))
-    return flat | dict(_flat(settings, f"{PREFIX}{_step(integration, first=False)}"))
+    tree, _ = resilience4j.build_configuration(settings | {"contracts": contracts})
+    flat = dict(_flatten(tree, ""))
+    return flat | dict(_flatten(settings, f"{PREFIX}{_format_step(integration, first=False)}"))
 
 
-def _flat(value: Any, at: str) -> Iterator[tuple[str, Any]]:
+def _flatten(value: Any, path: str) -> Iterator[tuple[str, Any]]:
     if isinstance(value, dict):
-        for name, each in value.items():
-            yield from _flat(each, at + _step(name, first=not at))
+        for name, child in value.items():
+            yield from _flatten(child, path + _format_step(name, first=not path))
     elif isinstance(value, list):
-        for index, each in enumerate(value):
-            yield from _flat(each, f"{at}[{index}]")
+        for index, child in enumerate(value):
+            yield from _flatten(child, f"{path}[{index}]")
     else:
-        yield at, _escaped(value)
+        yield path, _escape_placeholders(value)
 
 
-def _step(name: str, *, first: bool) -> str:
+def _format_step(name: str, *, first: bool) -> str:
     if name.startswith("["):
         return name
-    plain = all(letter.isalnum() or letter in "-_" for letter in name)
-    return (name if first else f".{name}") if plain else f"[{name}]"
+    is_simple = all(char.isalnum() or char in "-_" for char in name)
+    return (name if first else f".{name}") if is_simple else f"[{name}]"
 
 
-def _escaped(value: Any) -> Any:
+def _escape_placeholders(value: Any) -> Any:
     """Escape `${`, which Spring would read as a placeholder."""
     return value.replace("${", "\\${") if isinstance(value, str) else value
 
 
-def _environment(
-    request: HttpRequest, grant: Grant, sources: list[Source], asked: ConfigRequest, name: str
+def _respond_with_environment(
+    request: HttpRequest, grant: Grant, sources: list[Source], config_request: ConfigRequest, name: str
 ) -> HttpResponse:
     with_origins = WITH_ORIGINS in request.headers.get("Accept", "")
-    body = holders.written(
+    body = holders.dump_json(
         {
             "name": name,
-            "profiles": asked.profiles,
-            "label": asked.label,
-            "version": ",".join(dict.fromkeys(str(each.settings["revision"]) for each in sources)),
-            "state": _state(sources),
+            "profiles": config_request.profiles,
+            "label": config_request.label,
+            "version": ",".join(dict.fromkeys(str(source.settings["revision"]) for source in sources)),
+            "state": _hash_state(sources),
             "propertySources": [
-                {"name": each.name, "source": _with_origins(each) if with_origins else each.properties}
-                for each in sources
+                {"name": source.name, "source": _add_origins(source) if with_origins else source.properties}
+                for source in sources
             ],
         }
     )
     content_type = WITH_ORIGINS if with_origins else "application/json"
-    return _sent(request, grant, body, content_type)
+    return _respond(request, grant, body, content_type)
 
 
-def _with_origins(source: Source) -> dict[str, Any]:
+def _add_origins(source: Source) -> dict[str, Any]:
     release, revision = source.release.number, source.settings["revision"]
     origin = f"{source.release.integration} {revision}, release {release}"
     return {name: {"value": value, "origin": origin} for name, value in source.properties.items()}
 
 
-def _state(sources: list[Source]) -> str:
+def _hash_state(sources: list[Source]) -> str:
     """Return a hash that changes with each release. Clients refresh when it changes."""
     if len(sources) == 1:
         return f"sha256:{sources[0].release.sha256}"
-    return f"sha256:{hashlib.sha256(' '.join(each.release.sha256 for each in sources).encode()).hexdigest()}"
+    return f"sha256:{hashlib.sha256(' '.join(source.release.sha256 for source in sources).encode()).hexdigest()}"
 
 
-def _file(request: HttpRequest, grant: Grant, sources: list[Source], form: str) -> HttpResponse:
+def _respond_with_file(request: HttpRequest, grant: Grant, sources: list[Source], form: str) -> HttpResponse:
     merged: dict[str, Any] = {}
     for source in reversed(sources):
         merged |= source.properties
     if form == "properties":
-        text = "".join(f"{_name(name)}: {_property(value)}\n" for name, value in sorted(merged.items()))
+        text = "".join(f"{_escape_name(name)}: {_format_property(value)}\n" for name, value in sorted(merged.items()))
     elif form == "json":
-        text = json.dumps(_nested(merged), ensure_ascii=False)
+        text = json.dumps(_nest(merged), ensure_ascii=False)
     else:
-        text = yaml.safe_dump(_nested(merged), allow_unicode=True, width=120)
-    return _sent(request, grant, text.encode(), f"{FORMS[form]}; charset=utf-8")
+        text = yaml.safe_dump(_nest(merged), allow_unicode=True, width=120)
+    return _respond(request, grant, text.encode(), f"{MEDIA_TYPES[form]}; charset=utf-8")
 
 
-def _nested(flat: dict[str, Any]) -> dict[str, Any]:
+def _nest(flat: dict[str, Any]) -> dict[str, Any]:
     """Convert dotted names to nested objects, and indexes in brackets to lists. Other names in brackets stay as they
     are.
     """
     tree: dict[str, Any] = {}
     for name, value in flat.items():
-        *steps, last = _levels(name)
+        *steps, last = _split_levels(name)
         level = tree
         for step in steps:
             level = level.setdefault(step, {})
         level[last] = value
-    nested: dict[str, Any] = _with_lists(tree)
+    nested: dict[str, Any] = _convert_lists(tree)
     return nested
 
 
-def _levels(name: str) -> list[str]:
+def _split_levels(name: str) -> list[str]:
     levels, depth = [""], 0
-    for letter in name:
-        if letter == "." and not depth:
+    for char in name:
+        if char == "." and not depth:
             levels.append("")
             continue
-        if letter == "[":
+        if char == "[":
             depth += 1
             if levels[-1]:
                 levels.append("")
-        levels[-1] += letter
-        depth -= letter == "]"
-    return [each for each in levels if each]
+        levels[-1] += char
+        depth -= char == "]"
+    return [level for level in levels if level]
 
 
-def _with_lists(value: Any) -> Any:
+def _convert_lists(value: Any) -> Any:
     if not isinstance(value, dict):
         return value
-    inner = {name: _with_lists(each) for name, each in value.items()}
+    inner = {name: _convert_lists(child) for name, child in value.items()}
     if inner and all(name.startswith("[") and name[1:-1].isdigit() for name in inner):
         return [inner[f"[{index}]"] for index in range(len(inner))]
     return inner
 
 
-def _name(name: str) -> str:
+def _escape_name(name: str) -> str:
     """Escape the characters in a name that would end it or start a comment."""
-    return re.sub(r"[:= \t\f#!]", lambda found: f"\\{found[0]}", _in_ascii(name))
+    return re.sub(r"[:= \t\f#!]", lambda match: f"\\{match[0]}", _escape_to_ascii(name))
 
 
-def _property(value: Any) -> str:
+def _format_property(value: Any) -> str:
     """Format a value. A leading space is escaped, because parsers would remove it."""
     text = str(value).lower() if isinstance(value, bool) else str(value)
-    return f"{chr(92) if text[:1].isspace() else ''}{_in_ascii(text)}"
+    return f"{chr(92) if text[:1].isspace() else ''}{_escape_to_ascii(text)}"
 
 
-def _in_ascii(text: str) -> str:
+def _escape_to_ascii(text: str) -> str:
     escaped = text.replace("\\", "\\\\").replace("\n", "\\n").replace("\r", "\\r")
-    return "".join(letter if letter.isascii() else _unicode(letter) for letter in escaped)
+    return "".join(char if char.isascii() else _escape_unicode(char) for char in escaped)
 
 
-def _unicode(letter: str) -> str:
+def _escape_unicode(char: str) -> str:
     """Return the character as Unicode escapes, because Java reads these files as Latin-1."""
-    units = letter.encode("utf-16-be").hex()
-    return "".join(f"\\u{units[at : at + 4]}" for at in range(0, len(units), 4))
+    units = char.encode("utf-16-be").hex()
+    return "".join(f"\\u{units[index : index + 4]}" for index in range(0, len(units), 4))
 
 
-def _names(joined: str) -> Iterator[list[str]]:
+def _list_candidate_names(joined: str) -> Iterator[list[str]]:
     """Yield each possible name in `name-profile`, the longest first, because both parts can contain hyphens."""
-    plain = _unwrapped(joined)
-    for at in range(len(plain) - 1, 0, -1):
-        if plain[at] == "-":
-            yield [plain[:at]]
+    name = _restore_slashes(joined)
+    for index in range(len(name) - 1, 0, -1):
+        if name[index] == "-":
+            yield [name[:index]]
 
 
-def _listed(text: str) -> list[str]:
-    return [_unwrapped(each.strip()) for each in text.split(",") if each.strip()]
+def _split_names(text: str) -> list[str]:
+    return [_restore_slashes(part.strip()) for part in text.split(",") if part.strip()]
 
 
-def _unwrapped(text: str) -> str:
+def _restore_slashes(text: str) -> str:
     """Replace `(_)`, which clients send for a slash in a name or label."""
     return text.replace("(_)", "/")
 
 
-def _sent(request: HttpRequest, grant: Grant, body: bytes, content_type: str) -> HttpResponse:
-    tag = wire.compute_document_etag(holders.newest(grant), body)
-    return holders.answer(request, grant, body, content_type, tag, {"Vary": "Authorization, X-Config-Token, Accept"})
+def _respond(request: HttpRequest, grant: Grant, body: bytes, content_type: str) -> HttpResponse:
+    tag = wire.compute_document_etag(holders.get_newest_number(grant), body)
+    return holders.respond(request, grant, body, content_type, tag, {"Vary": "Authorization, X-Config-Token, Accept"})
 
 
-def _refusal(request: HttpRequest, status: int, detail: str, headers: dict[str, str]) -> HttpResponse:
-    body = holders.written({"status": status, "error": detail, "path": request.path})
-    sent = {"Cache-Control": "private, no-store", "Vary": "Authorization, X-Config-Token", **headers}
-    return HttpResponse(body, status=status, content_type="application/json", headers=sent)
+def _error_response(request: HttpRequest, status: int, detail: str, headers: dict[str, str]) -> HttpResponse:
+    body = holders.dump_json({"status": status, "error": detail, "path": request.path})
+    response_headers = {"Cache-Control": "private, no-store", "Vary": "Authorization, X-Config-Token", **headers}
+    return HttpResponse(body, status=status, content_type="application/json", headers=response_headers)

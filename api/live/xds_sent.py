@@ -11,44 +11,44 @@ from redis.exceptions import RedisError
 
 log = logging.getLogger(__name__)
 
-LOST = 2
+MAX_LOST_RESPONSES = 2
 """How many responses may get lost before a version counts as refused."""
-KEPT_SECONDS = 86_400
-REST_SECONDS = 60
+CACHE_SECONDS = 86_400
+PAUSE_SECONDS = 60
 """How long to avoid a cache that doesn't respond. Envoy only waits about a second for its settings."""
-_left_alone_until = 0.0
+_paused_until = 0.0
 
 
-def again(subscription: str, version: str) -> bool:
+def record_sending(subscription: str, version: str) -> bool:
     """Record that a version is sent. Return whether it was sent so often that Envoy must have refused it."""
-    if time.monotonic() < _left_alone_until:
+    if time.monotonic() < _paused_until:
         return False
-    key = _key(subscription)
+    key = _build_key(subscription)
     try:
-        before, times = cache.get(key, ("", 0))
-        times = times + 1 if before == version else 1
-        cache.set(key, (version, times), KEPT_SECONDS)
+        last_version, times = cache.get(key, ("", 0))
+        times = times + 1 if last_version == version else 1
+        cache.set(key, (version, times), CACHE_SECONDS)
     except RedisError:
-        _leave_alone()
+        _pause()
         return False
-    return times > LOST
+    return times > MAX_LOST_RESPONSES
 
 
-def taken(subscription: str) -> None:
+def forget(subscription: str) -> None:
     """Forget the version that was sent, because Envoy uses it."""
-    if time.monotonic() < _left_alone_until:
+    if time.monotonic() < _paused_until:
         return
     try:
-        cache.delete(_key(subscription))
+        cache.delete(_build_key(subscription))
     except RedisError:
-        _leave_alone()
+        _pause()
 
 
-def _leave_alone() -> None:
-    global _left_alone_until
-    _left_alone_until = time.monotonic() + REST_SECONDS
+def _pause() -> None:
+    global _paused_until
+    _paused_until = time.monotonic() + PAUSE_SECONDS
     log.warning("what Envoys refuse is not noticed: the cache does not answer")
 
 
-def _key(subscription: str) -> str:
+def _build_key(subscription: str) -> str:
     return f"xds-sent-{hashlib.sha256(subscription.encode()).hexdigest()}"

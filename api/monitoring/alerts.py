@@ -8,9 +8,9 @@ from rest_framework.request import Request
 from rest_framework.response import Response
 
 from api import bodies
-from api.auth import person
-from api.endpoints import Endpoint, integration, said
-from api.openapi_decorators import described
+from api.auth import get_person
+from api.endpoints import Endpoint, get_integration, json_response
+from api.openapi_decorators import describe
 from api.shapes import Shape, Text, Total
 from registry import permissions
 from registry.models import Alert
@@ -111,7 +111,7 @@ class IntegrationAlerts(Shape):
 class AlertWebhook(Endpoint):
     """Alertmanager's webhook."""
 
-    @described(
+    @describe(
         AlertsReceived,
         "malformed",
         "too-large",
@@ -126,39 +126,41 @@ class AlertWebhook(Endpoint):
         Needs a personal token of an administrator or of someone on call, as `authorization` in the receiver's
         `http_config`.
         """
-        by = person(request)
+        by = get_person(request)
         permissions.require_alert_reporter(by)
-        told = bodies.shaped(request, AlertmanagerMessage).alerts
-        stored = alerts.receive([_reported(each) for each in told], by=by)
-        return said(AlertsReceived(stored=stored, ignored=len(told) - stored))
+        received_alerts = bodies.parse_body(request, AlertmanagerMessage).alerts
+        stored = alerts.receive([_convert_alert(alert) for alert in received_alerts], by=by)
+        return json_response(AlertsReceived(stored=stored, ignored=len(received_alerts) - stored))
 
 
 class AlertList(Endpoint):
     """Alerts of an integration."""
 
-    @described(IntegrationAlerts, "not-found", operation_id="list_alerts")
+    @describe(IntegrationAlerts, "not-found", operation_id="list_alerts")
     def get(self, request: Request, slug: str) -> Response:
         """List the last hundred alerts, newest first."""
-        found: Any = Alert.objects.with_state().filter(integration=integration(slug)).select_related("environment")
-        return said(
+        queryset: Any = (
+            Alert.objects.with_state().filter(integration=get_integration(slug)).select_related("environment")
+        )
+        return json_response(
             IntegrationAlerts(
                 items=[
                     IntegrationAlert(
-                        name=each.name,
-                        severity=each.severity,
-                        environment=each.environment.slug if each.environment else None,
-                        summary=each.summary,
-                        is_firing=each.is_firing,
-                        started_at=each.started_at,
-                        ended_at=each.ended_at,
+                        name=alert.name,
+                        severity=alert.severity,
+                        environment=alert.environment.slug if alert.environment else None,
+                        summary=alert.summary,
+                        is_firing=alert.is_firing,
+                        started_at=alert.started_at,
+                        ended_at=alert.ended_at,
                     )
-                    for each in found[:100]
+                    for alert in queryset[:100]
                 ]
             )
         )
 
 
-def _reported(alert: AlertmanagerAlert) -> alerts.AlertReport:
+def _convert_alert(alert: AlertmanagerAlert) -> alerts.AlertReport:
     return alerts.AlertReport(
         integration=alert.labels.integration,
         environment=alert.labels.environment,

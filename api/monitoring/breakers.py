@@ -63,7 +63,7 @@ _BREAKERS = """
 """
 
 
-class Breakers(Collector):
+class BreakerCollector(Collector):
     """Collects the open circuit breakers."""
 
     def collect(self) -> Iterator[Metric]:

@@ -10,14 +10,14 @@ from django.db import connection
 from django.db.migrations.loader import MigrationLoader
 from django.http import HttpRequest, HttpResponse, JsonResponse
 
-from api.problems import problem, read_only
+from api.problems import problem_response, read_only
 
 WAIT_SECONDS = 2
-DJANGOS_OWN = ("context", "cursor_factory", "prepare_threshold")
+DJANGO_PARAMS = ("context", "cursor_factory", "prepare_threshold")
 """Connection parameters that Django adds for its own use. The others define how to connect."""
-DISPENSABLE = ("valkey",)
+OPTIONAL_SERVICES = ("valkey",)
 """Services whose failure only makes the registry slower. All pages and settings remain available."""
-FRESH = {"Cache-Control": "no-store"}
+NO_STORE = {"Cache-Control": "no-store"}
 
 
 @read_only
@@ -25,7 +25,7 @@ def live(request: HttpRequest) -> HttpResponse:
     """Return 200 if the process responds. Checks no other service, so that their failures don't make a supervisor
     restart this process.
     """
-    return JsonResponse({"status": "live"}, headers=FRESH)
+    return JsonResponse({"status": "live"}, headers=NO_STORE)
 
 
 @read_only
@@ -33,36 +33,36 @@ def ready(request: HttpRequest) -> HttpResponse:
     """Check PostgreSQL, the migrations and Valkey. The response is 503 if PostgreSQL or the migrations fail, and
     `degraded` if only Valkey does.
     """
-    states = {name: _state(look) for name, look in LOOKS.items()}
-    wrong = [name for name, state in states.items() if state != "ok"]
-    if down := [name for name in wrong if name not in DISPENSABLE]:
+    states = {name: _run_check(check) for name, check in CHECKS.items()}
+    failing = [name for name, state in states.items() if state != "ok"]
+    if down := [name for name in failing if name not in OPTIONAL_SERVICES]:
         detail = f"Not ready: {', '.join(down)}."
-        return problem(request, "not-ready", detail, headers={**FRESH, "Retry-After": "5"}, checks=states)
-    return JsonResponse({"status": "degraded" if wrong else "ready", "checks": states}, headers=FRESH)
+        return problem_response(request, "not-ready", detail, headers={**NO_STORE, "Retry-After": "5"}, checks=states)
+    return JsonResponse({"status": "degraded" if failing else "ready", "checks": states}, headers=NO_STORE)
 
 
-def _state(look: Callable[[], str]) -> str:
+def _run_check(check: Callable[[], str]) -> str:
     try:
-        return look() or "ok"
-    except (psycopg.Error, redis.RedisError, OSError) as fault:
+        return check() or "ok"
+    except (psycopg.Error, redis.RedisError, OSError) as error:
         # Only return the type of the error: its text may contain host and user names, and this endpoint is public.
-        return f"down ({type(fault).__name__})"
+        return f"down ({type(error).__name__})"
 
 
-def _postgresql() -> str:
-    with _fresh_connection() as database:
+def _check_postgresql() -> str:
+    with _open_connection() as database:
         database.execute("SELECT 1")
     return ""
 
 
-def _migrations() -> str:
-    with _fresh_connection() as database:
+def _check_migrations() -> str:
+    with _open_connection() as database:
         applied = set(database.execute("SELECT app, name FROM django_migrations"))
-    missing = len(known_migrations() - applied)
+    missing = len(list_known_migrations() - applied)
     return f"{missing} to apply" if missing else ""
 
 
-def _valkey() -> str:
+def _check_valkey() -> str:
     with redis.Redis.from_url(
         settings.REDIS_URL, socket_timeout=WAIT_SECONDS, socket_connect_timeout=WAIT_SECONDS
     ) as client:
@@ -71,17 +71,21 @@ def _valkey() -> str:
 
 
 @contextmanager
-def _fresh_connection() -> Iterator[psycopg.Connection[tuple[object, ...]]]:
+def _open_connection() -> Iterator[psycopg.Connection[tuple[object, ...]]]:
     """Open a new connection with a timeout. An existing one could block until the server responds."""
-    wanted = {name: value for name, value in connection.get_connection_params().items() if name not in DJANGOS_OWN}
-    with psycopg.connect(**wanted | {"connect_timeout": WAIT_SECONDS}, prepare_threshold=None) as database:
+    params = {name: value for name, value in connection.get_connection_params().items() if name not in DJANGO_PARAMS}
+    with psycopg.connect(**params | {"connect_timeout": WAIT_SECONDS}, prepare_threshold=None) as database:
         # Set here and not when connecting, because PgBouncer refuses it as a connection option.
         database.execute(f"SET LOCAL statement_timeout = {WAIT_SECONDS * 1000}")
         yield database
 
 
-def known_migrations() -> set[tuple[str, str]]:
+def list_known_migrations() -> set[tuple[str, str]]:
     return set(MigrationLoader(None).disk_migrations)
 
 
-LOOKS: dict[str, Callable[[], str]] = {"postgresql": _postgresql, "migrations": _migrations, "valkey": _valkey}
+CHECKS: dict[str, Callable[[], str]] = {
+    "postgresql": _check_postgresql,
+    "migrations": _check_migrations,
+    "valkey": _check_valkey,
+}

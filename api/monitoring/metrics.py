@@ -29,10 +29,10 @@ from prometheus_client.core import GaugeMetricFamily, Metric
 from prometheus_client.multiprocess import MultiProcessCollector
 from prometheus_client.registry import Collector
 
-from api.bearer import presented
-from api.monitoring.breakers import Breakers
-from api.monitoring.traffic import Traffic
-from api.problems import problem, read_only
+from api.bearer import parse_token
+from api.monitoring.breakers import BreakerCollector
+from api.monitoring.traffic import TrafficCollector
+from api.problems import problem_response, read_only
 from registry import origin
 from registry.services.monitoring import heartbeat
 from registry.services.monitoring.waiting_letters import WAITING
@@ -48,21 +48,21 @@ DURATION = Histogram(
 )
 SETTINGS = Counter("registry_settings_requests_total", "Requests for live settings, by result.", ("result",))
 RESULTS = {200: "sent", 304: "not_modified", 401: "token_refused", 403: "not_allowed", 404: "not_found"}
-OF_PROXIES = ("Forwarded", "Via", "X-Forwarded-For", "X-Forwarded-Host", "X-Forwarded-Proto", "X-Real-IP")
+PROXY_HEADERS = ("Forwarded", "Via", "X-Forwarded-For", "X-Forwarded-Host", "X-Forwarded-Proto", "X-Real-IP")
 METHODS = frozenset({"GET", "HEAD", "POST", "PUT", "PATCH", "DELETE", "OPTIONS"})
 
-Respond = Callable[[HttpRequest], HttpResponseBase]
+GetResponse = Callable[[HttpRequest], HttpResponseBase]
 
 
-class CountedRequests:
+class RequestMetricsMiddleware:
     """Counts requests and measures their duration by route, not by URL."""
 
-    def __init__(self, respond: Respond) -> None:
-        self.respond = respond
+    def __init__(self, get_response: GetResponse) -> None:
+        self.get_response = get_response
 
     def __call__(self, request: HttpRequest) -> HttpResponseBase:
         started = time.perf_counter()
-        response = self.respond(request)
+        response = self.get_response(request)
         match = request.resolver_match
         route = match.route if match else "none"
         method = request.method if request.method in METHODS else "other"
@@ -73,7 +73,7 @@ class CountedRequests:
         return response
 
 
-class Contents(Collector):
+class ContentCollector(Collector):
     """Collects the metrics that are queried from the database."""
 
     def collect(self) -> Iterator[Metric]:
@@ -82,7 +82,7 @@ class Contents(Collector):
             with connection.cursor() as cursor:
                 cursor.execute(statement)
                 for *values, amount in cursor.fetchall():
-                    family.add_metric([str(each) for each in values], float(amount or 0))
+                    family.add_metric([str(label_value) for label_value in values], float(amount or 0))
             yield family
         text = "Seconds since a worker last reported."
         yield GaugeMetricFamily("registry_worker_silent_seconds", text, value=heartbeat.get_silent_seconds())
@@ -92,10 +92,10 @@ class Contents(Collector):
         return iter(())
 
 
-PLACE = ("integration", "environment", "place")
+SOURCE_LABELS = ("integration", "environment", "place")
 
 
-def _of_sources(amount: str, where: str) -> str:
+def _build_sources_sql(amount: str, where: str) -> str:
     """Return an SQL statement over all active sources of dead letters. Both arguments must be constants."""
     return f"""SELECT integration.slug, environment.slug, source.place, {amount}
         FROM registry_deadlettersource source
@@ -105,7 +105,7 @@ def _of_sources(amount: str, where: str) -> str:
         WHERE source.is_active AND broker.is_active AND {where}"""  # noqa: S608
 
 
-def _of_checks(amount: str) -> str:
+def _build_checks_sql(amount: str) -> str:
     """Return an SQL statement over all running synthetic checks. The argument must be a constant of this module."""
     return f"""SELECT integration.slug, environment.slug, checked.contract, {amount}
         FROM registry_syntheticcheck checked
@@ -184,26 +184,26 @@ GAUGES: dict[str, tuple[str, tuple[str, ...], str]] = {
     ),
     "registry_dead_letters_waiting": (
         "Dead letters that wait for a person, when last counted.",
-        PLACE,
-        _of_sources(WAITING, f"{WAITING} IS NOT NULL"),
+        SOURCE_LABELS,
+        _build_sources_sql(WAITING, f"{WAITING} IS NOT NULL"),
     ),
     "registry_dead_letter_depth": (
         "Messages at the broker that were not taken, or are left there, when last counted.",
-        PLACE,
-        _of_sources("source.depth", "source.depth IS NOT NULL"),
+        SOURCE_LABELS,
+        _build_sources_sql("source.depth", "source.depth IS NOT NULL"),
     ),
     "registry_dead_letter_oldest_seconds": (
         "Age of the oldest message at the broker, if the broker reports it.",
-        PLACE,
-        _of_sources(
+        SOURCE_LABELS,
+        _build_sources_sql(
             "extract(epoch FROM clock_timestamp() - source.oldest_at)",
             "source.oldest_at IS NOT NULL AND source.depth > 0",
         ),
     ),
     "registry_dead_letter_source_up": (
         "Whether the last check of a source succeeded.",
-        PLACE,
-        _of_sources("(source.trouble = '')::int", "source.looked_at IS NOT NULL"),
+        SOURCE_LABELS,
+        _build_sources_sql("(source.trouble = '')::int", "source.looked_at IS NOT NULL"),
     ),
     "registry_consumer_lag": (
         "Messages that a consumer group has not finished, when last counted.",
@@ -220,28 +220,28 @@ GAUGES: dict[str, tuple[str, tuple[str, ...], str]] = {
     "registry_synthetic_check_up": (
         "Whether the last run of a synthetic check passed.",
         ("integration", "environment", "contract"),
-        _of_checks("(checked.outcome = 'passed')::int"),
+        _build_checks_sql("(checked.outcome = 'passed')::int"),
     ),
     "registry_synthetic_check_duration_seconds": (
         "How long the last run of a synthetic check took.",
         ("integration", "environment", "contract"),
-        _of_checks("checked.duration_ms / 1000.0"),
+        _build_checks_sql("checked.duration_ms / 1000.0"),
     ),
 }
 
 CONTENTS = CollectorRegistry()
-CONTENTS.register(Contents())
-CONTENTS.register(Traffic())
-CONTENTS.register(Breakers())
+CONTENTS.register(ContentCollector())
+CONTENTS.register(TrafficCollector())
+CONTENTS.register(BreakerCollector())
 
 
 @read_only
-def page(request: HttpRequest) -> HttpResponse:
+def metrics(request: HttpRequest) -> HttpResponse:
     """Return all metrics, if the caller may read them."""
     if not _may_see(request):
         fix = "Scrape from this machine, send `Authorization: Bearer <METRICS_TOKEN>`, or set METRICS_OPEN=1."
-        return problem(request, "not-allowed", "You are not allowed to read the metrics.", fix=fix)
-    text = counted()
+        return problem_response(request, "not-allowed", "You are not allowed to read the metrics.", fix=fix)
+    text = render_request_metrics()
     try:
         text += generate_latest(CONTENTS)
     except DatabaseError:
@@ -250,7 +250,7 @@ def page(request: HttpRequest) -> HttpResponse:
     return HttpResponse(text, content_type=CONTENT_TYPE_LATEST, headers={"Cache-Control": "no-store"})
 
 
-def counted() -> bytes:
+def render_request_metrics() -> bytes:
     """Return the request metrics of this process, or of all processes that share the folder."""
     if not os.environ.get("PROMETHEUS_MULTIPROC_DIR"):
         return generate_latest(REGISTRY)
@@ -263,14 +263,14 @@ def _may_see(request: HttpRequest) -> bool:
     if settings.METRICS_OPEN:
         return True
     if settings.METRICS_TOKEN:
-        given = presented(request.headers.get("Authorization", ""))
-        return hmac.compare_digest(given.encode(errors="replace"), settings.METRICS_TOKEN.encode())
-    return _is_from_here(request)
+        token = parse_token(request.headers.get("Authorization", ""))
+        return hmac.compare_digest(token.encode(errors="replace"), settings.METRICS_TOKEN.encode())
+    return _is_local(request)
 
 
-def _is_from_here(request: HttpRequest) -> bool:
+def _is_local(request: HttpRequest) -> bool:
     """Return whether the request comes from this machine, without a proxy."""
-    if any(header in request.headers for header in OF_PROXIES):
+    if any(header in request.headers for header in PROXY_HEADERS):
         return False
     ip = origin.current.get().ip
     return bool(ip) and ipaddress.ip_address(ip).is_loopback

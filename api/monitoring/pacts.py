@@ -6,13 +6,13 @@ from rest_framework.request import Request
 from rest_framework.response import Response
 
 from api import query_params
-from api.endpoints import Endpoint, integration, named, said, url
-from api.openapi_decorators import described, query
+from api.endpoints import Endpoint, build_integration_url, get_integration, get_version, json_response
+from api.openapi_decorators import describe, query_parameter
 from api.shapes import Shape
 from registry.exporters.pact import PactFile, build_pacts
 from registry.models import Version
 
-VERSION = (query("version", "A version such as 1.2, or draft or in-force. Default: the newest"),)
+VERSION = (query_parameter("version", "A version such as 1.2, or draft or in-force. Default: the newest"),)
 
 
 class PactInBrief(Shape):
@@ -48,39 +48,39 @@ class PactContent(BaseModel):
 class PactList(Endpoint):
     """Pact files of an integration."""
 
-    @described(Pacts, "not-found", "invalid", parameters=VERSION, operation_id="list_pacts")
+    @describe(Pacts, "not-found", "invalid", parameters=VERSION, operation_id="list_pacts")
     def get(self, request: Request, slug: str) -> Response:
         """List the Pact files, which describe what each consumer expects of its provider."""
-        version, found = _found(request, slug)
-        listed = [
+        version, pact_files = _load_pacts(request, slug)
+        summaries = [
             PactInBrief(
-                consumer=each.consumer,
-                provider=each.provider,
-                interactions=len(each.interactions),
-                scenario=each.title,
-                url=f"{url(slug)}/pacts/{'/'.join(each.systems)}?version={version.number}",
+                consumer=pact.consumer,
+                provider=pact.provider,
+                interactions=len(pact.interactions),
+                scenario=pact.title,
+                url=f"{build_integration_url(slug)}/pacts/{'/'.join(pact.systems)}?version={version.number}",
             )
-            for each in found
+            for pact in pact_files
         ]
-        return said(Pacts(version=version.number, pacts=listed))
+        return json_response(Pacts(version=version.number, pacts=summaries))
 
 
-class OnePact(Endpoint):
+class PactDetail(Endpoint):
     """A Pact file."""
 
-    @described(PactContent, "not-found", "invalid", parameters=VERSION, operation_id="get_pact")
+    @describe(PactContent, "not-found", "invalid", parameters=VERSION, operation_id="get_pact")
     def get(self, request: Request, slug: str, consumer: str, provider: str) -> HttpResponse:
         """Get the file for a consumer and a provider, both named by their slugs. Providers verify it in their CI."""
-        _, listed = _found(request, slug)
-        found = next((each for each in listed if each.systems == (consumer, provider)), None)
-        if found is None:
+        _, pact_files = _load_pacts(request, slug)
+        pact = next((candidate for candidate in pact_files if candidate.systems == (consumer, provider)), None)
+        if pact is None:
             raise Http404
-        named_so = {"Content-Disposition": f'inline; filename="{consumer}-{provider}.json"'}
-        return HttpResponse(found.text(), content_type="application/json; charset=utf-8", headers=named_so)
+        headers = {"Content-Disposition": f'inline; filename="{consumer}-{provider}.json"'}
+        return HttpResponse(pact.text(), content_type="application/json; charset=utf-8", headers=headers)
 
 
-def _found(request: Request, slug: str) -> tuple[Version, list[PactFile]]:
-    owner = integration(slug)
-    wanted = query_params.of(request, {"version": ()})["version"]
-    version = named(owner, wanted or (owner.current.version if owner.current else "draft"))
+def _load_pacts(request: Request, slug: str) -> tuple[Version, list[PactFile]]:
+    owner = get_integration(slug)
+    version_name = query_params.parse(request, {"version": ()})["version"]
+    version = get_version(owner, version_name or (owner.current.version if owner.current else "draft"))
     return version, build_pacts(version.record)

@@ -10,8 +10,8 @@ from rest_framework.request import Request
 
 from api import bodies, etags
 from api.endpoints import Endpoint
-from api.openapi_decorators import ETAG, IF_NONE_MATCH, described
-from api.problems import Refused
+from api.openapi_decorators import ETAG, IF_NONE_MATCH, describe
+from api.problems import ApiError
 from registry import monitoring
 from registry.services.monitoring import designs
 from registry.services.text import Validator
@@ -33,7 +33,7 @@ class MonitoringFile(BaseModel):
 
 
 described_file = partial(
-    described,
+    describe,
     MonitoringFile,
     "not-found",
     "invalid",
@@ -45,7 +45,7 @@ described_file = partial(
 )
 
 
-class Rendered(Endpoint):
+class MonitoringFileEndpoint(Endpoint):
     """Base class of both endpoints."""
 
     renderer_classes = [bodies.VisibleJson, bodies.YamlRenderer]
@@ -54,16 +54,16 @@ class Rendered(Endpoint):
         """Return the file, or 304 if it hasn't changed. Then it isn't written."""
         rendering = monitoring.find(name)
         if rendering is None:
-            valid = ", ".join(each.name for each in monitoring.RENDERINGS)
-            raise Refused("not-found", "There is no such file.", fix=f"Valid values: {valid}.")
-        found = designs.compute_fingerprint(slug)
-        if slug and not found:
+            valid = ", ".join(option.name for option in monitoring.RENDERINGS)
+            raise ApiError("not-found", "There is no such file.", fix=f"Valid values: {valid}.")
+        fingerprint = designs.compute_fingerprint(slug)
+        if slug and not fingerprint:
             raise Http404
         has_shared_slack = _parse_shared_slack(request)
         variant = "" if has_shared_slack else "-own-slack"
-        etag = f'"{found or "none"}-{name}{variant}"'
+        etag = f'"{fingerprint or "none"}-{name}{variant}"'
         headers = {"ETag": etag, "Cache-Control": "private, no-cache"}
-        if etags.unchanged(request.headers.get("If-None-Match"), etag):
+        if etags.is_unchanged(request.headers.get("If-None-Match"), etag):
             return HttpResponse(status=304, headers=headers)
         headers["Content-Disposition"] = f'inline; filename="{name}{rendering.ending}"'
         subjects = (
@@ -73,7 +73,7 @@ class Rendered(Endpoint):
         return HttpResponse(pieces, content_type=f"{rendering.media_type}; charset=utf-8", headers=headers)
 
 
-class OneIntegrationRendered(Rendered):
+class IntegrationMonitoringFile(MonitoringFileEndpoint):
     """A file about one integration."""
 
     @described_file(operation_id="get_monitoring_file")
@@ -85,7 +85,7 @@ class OneIntegrationRendered(Rendered):
         return self.answer(request, rendering, slug)
 
 
-class EveryIntegrationRendered(Rendered):
+class CombinedMonitoringFile(MonitoringFileEndpoint):
     """A file about all integrations."""
 
     @described_file(operation_id="get_monitoring_file_of_all")
@@ -99,8 +99,8 @@ class EveryIntegrationRendered(Rendered):
 
 def _parse_shared_slack(request: Request) -> bool:
     choice = request.query_params.get(SHARED_SLACK.name, "true")
-    reading = Validator()
+    validator = Validator()
     if choice not in ("true", "false"):
-        reading.add_error(SHARED_SLACK.name, "is not a valid value", "Use true or false.")
-    reading.done()
+        validator.add_error(SHARED_SLACK.name, "is not a valid value", "Use true or false.")
+    validator.done()
     return choice == "true"

@@ -10,11 +10,11 @@ from rest_framework.request import Request
 from rest_framework.response import Response
 
 from api import bodies, query_params
-from api.auth import Service, person
-from api.endpoints import Endpoint, integration, named, said
-from api.openapi_decorators import described, query
-from api.permissions import PeopleAndReports
-from api.problems import Refused
+from api.auth import ServiceCaller, get_person
+from api.endpoints import Endpoint, get_integration, get_version, json_response
+from api.openapi_decorators import describe, query_parameter
+from api.permissions import IsPersonOrReportingService
+from api.problems import ApiError
 from api.shapes import Shape, Text
 from registry import permissions
 from registry.errors import NotAllowed
@@ -76,21 +76,25 @@ class ScenarioResults(Shape):
 class ScenarioResultList(Endpoint):
     """Results of test scenarios."""
 
-    permission_classes: list[type[BasePermission]] = [PeopleAndReports]
+    permission_classes: list[type[BasePermission]] = [IsPersonOrReportingService]
 
-    @described(
+    @describe(
         ScenarioResults,
         "not-found",
         "invalid",
-        parameters=(query("version", "A version such as 1.2, or draft or in-force. Default: the version in force."),),
+        parameters=(
+            query_parameter("version", "A version such as 1.2, or draft or in-force. Default: the version in force."),
+        ),
         operation_id="list_scenario_results",
     )
     def get(self, request: Request, slug: str) -> Response:
         """List all test scenarios of a version, each with its last result."""
-        owner = integration(slug)
-        return said(_results(_version(owner, query_params.of(request, {"version": ()})["version"])))
+        owner = get_integration(slug)
+        return json_response(
+            _serialize_results(_get_version(owner, query_params.parse(request, {"version": ()})["version"]))
+        )
 
-    @described(
+    @describe(
         ScenarioResults,
         "malformed",
         "not-found",
@@ -106,40 +110,40 @@ class ScenarioResultList(Endpoint):
         Needs a personal token of a team member, architect or approver, or a service token of a system that takes part
         in the integration. CI can use `python -m integration_registry report`, which is part of the SDK.
         """
-        owner, by = integration(slug), _reporter(request)
+        owner, by = get_integration(slug), _get_reporter(request)
         try:
             permissions.require_result_reporter(by, owner)
         except NotAllowed:
             if isinstance(by, System):
                 raise Http404 from None
             raise
-        told = bodies.shaped(request, ScenarioReport)
-        version = _version(owner, told.version)
-        results = [Reported(**each.model_dump()) for each in told.results]
+        report = bodies.parse_body(request, ScenarioReport)
+        version = _get_version(owner, report.version)
+        results = [Reported(**new_result.model_dump()) for new_result in report.results]
         scenario_results.report(owner, version, results, by=by)
-        return said(_results(version))
+        return json_response(_serialize_results(version))
 
 
-def _reporter(request: Request) -> Person | System:
-    if isinstance(request.user, Service):
+def _get_reporter(request: Request) -> Person | System:
+    if isinstance(request.user, ServiceCaller):
         assert request.user.token.system is not None
         return request.user.token.system
-    return person(request)
+    return get_person(request)
 
 
-def _version(owner: Integration, name: str) -> Version:
+def _get_version(owner: Integration, name: str) -> Version:
     if not name and owner.in_force is None:
-        raise Refused("invalid", "No version is in force yet.", fix="Name a version, such as draft.")
-    return named(owner, name or "in-force")
+        raise ApiError("invalid", "No version is in force yet.", fix="Name a version, such as draft.")
+    return get_version(owner, name or "in-force")
 
 
-def _results(version: Version) -> ScenarioResults:
-    found = scenario_results.load_last_results(version)
-    shown = []
+def _serialize_results(version: Version) -> ScenarioResults:
+    last_results = scenario_results.load_last_results(version)
+    scenarios = []
     for title in scenario_results.list_titles(version):
-        last = found.get(title)
+        last = last_results.get(title)
         by = last and (last.person.username if last.person else last.system and last.system.slug)
-        shown.append(
+        scenarios.append(
             ScenarioResult(
                 scenario=title,
                 outcome=last.outcome if last else "not_checked",
@@ -149,4 +153,4 @@ def _results(version: Version) -> ScenarioResults:
                 reported_at=last.reported_at if last else None,
             )
         )
-    return ScenarioResults(version=version.number, scenarios=shown)
+    return ScenarioResults(version=version.number, scenarios=scenarios)

@@ -9,9 +9,9 @@ from rest_framework.request import Request
 from rest_framework.response import Response
 
 from api import bodies
-from api.auth import person
-from api.endpoints import Endpoint, integration, said
-from api.openapi_decorators import described
+from api.auth import get_person
+from api.endpoints import Endpoint, get_integration, json_response
+from api.openapi_decorators import describe
 from api.shapes import Shape, Text
 from registry import permissions
 from registry.models import Environment, Integration, SyntheticCheck, SyntheticCheckOutage
@@ -85,23 +85,23 @@ class SyntheticChecks(Shape):
 class SyntheticCheckList(Endpoint):
     """Synthetic checks of an integration."""
 
-    @described(SyntheticChecks, "not-found", operation_id="list_synthetic_checks")
+    @describe(SyntheticChecks, "not-found", operation_id="list_synthetic_checks")
     def get(self, request: Request, slug: str) -> Response:
         """List the synthetic checks with their results and outages."""
-        owner = integration(slug)
+        owner = get_integration(slug)
         record = owner.in_force.record if owner.in_force else DesignRecord()
-        return said(
+        return json_response(
             SyntheticChecks(
-                checks=[_result(each) for each in synthetic_checks.list_targets(owner, record)],
-                outages=[_outage(each) for each in synthetic_checks.list_outages(owner)],
+                checks=[_serialize_result(target) for target in synthetic_checks.list_targets(owner, record)],
+                outages=[_serialize_outage(outage) for outage in synthetic_checks.list_outages(owner)],
             )
         )
 
 
-class OneSyntheticCheck(Endpoint):
+class SyntheticCheckDetail(Endpoint):
     """A synthetic check."""
 
-    @described(
+    @describe(
         SyntheticCheckResult,
         "malformed",
         "not-found",
@@ -114,59 +114,59 @@ class OneSyntheticCheck(Endpoint):
     )
     def put(self, request: Request, slug: str, environment: str, contract: str) -> Response:
         """Start a check, or change its path and secret. Administrators and leads of the integration's teams only."""
-        by, owner = person(request), integration(slug)
+        by, owner = get_person(request), get_integration(slug)
         permissions.require_check_keeper(by, owner)
-        place = Environment.objects.filter(slug=environment).first()
-        if place is None or owner.in_force is None:
+        target_environment = Environment.objects.filter(slug=environment).first()
+        if target_environment is None or owner.in_force is None:
             raise Http404
-        asks = bodies.shaped(request, NewSyntheticCheck)
-        synthetic_checks.start(owner, place, contract, path=asks.path, secret=asks.secret, by=by)
-        return said(_one(owner, environment, contract))
+        body = bodies.parse_body(request, NewSyntheticCheck)
+        synthetic_checks.start(owner, target_environment, contract, path=body.path, secret=body.secret, by=by)
+        return json_response(_load_result(owner, environment, contract))
 
-    @described(SyntheticCheckResult, "not-found", operation_id="stop_synthetic_check")
+    @describe(SyntheticCheckResult, "not-found", operation_id="stop_synthetic_check")
     def delete(self, request: Request, slug: str, environment: str, contract: str) -> Response:
         """Stop a check. Its results are kept. Administrators and leads of the integration's teams only."""
-        by, owner = person(request), integration(slug)
+        by, owner = get_person(request), get_integration(slug)
         permissions.require_check_keeper(by, owner)
-        about = SyntheticCheck.objects.select_related("integration")
-        found = about.filter(integration=owner, environment__slug=environment, contract=contract).first()
-        if found is None:
+        checks = SyntheticCheck.objects.select_related("integration")
+        check = checks.filter(integration=owner, environment__slug=environment, contract=contract).first()
+        if check is None:
             raise Http404
-        synthetic_checks.stop(found, by=by)
-        return said(_one(owner, environment, contract))
+        synthetic_checks.stop(check, by=by)
+        return json_response(_load_result(owner, environment, contract))
 
 
-def _one(owner: Integration, environment: str, contract: str) -> SyntheticCheckResult:
-    found = synthetic_checks.find(owner, environment, contract)
-    if found is None:
+def _load_result(owner: Integration, environment: str, contract: str) -> SyntheticCheckResult:
+    target = synthetic_checks.find(owner, environment, contract)
+    if target is None:
         raise Http404
-    return _result(found)
+    return _serialize_result(target)
 
 
-def _result(found: CheckTarget) -> SyntheticCheckResult:
-    check, request = found.check, found.request
+def _serialize_result(target: CheckTarget) -> SyntheticCheckResult:
+    check, request = target.check, target.request
     return SyntheticCheckResult(
-        environment=found.environment.slug,
-        contract=found.contract,
+        environment=target.environment.slug,
+        contract=target.contract,
         method=request.method if request else "",
         url=request.url if request else "",
-        why_not=found.why_not,
-        is_running=found.is_running,
-        outcome=found.outcome,
+        why_not=target.why_not,
+        is_running=target.is_running,
+        outcome=target.outcome,
         detail=check.detail if check else "",
         duration_ms=check.duration_ms if check else None,
         checked_at=check.checked_at if check else None,
-        passed_percent_day=found.day_percent,
-        passed_percent_month=found.month_percent,
+        passed_percent_day=target.day_percent,
+        passed_percent_month=target.month_percent,
     )
 
 
-def _outage(found: SyntheticCheckOutage) -> Outage:
-    check = found.synthetic_check
+def _serialize_outage(outage: SyntheticCheckOutage) -> Outage:
+    check = outage.synthetic_check
     return Outage(
         environment=check.environment.slug,
         contract=check.contract,
-        detail=found.detail,
-        started_at=found.started_at,
-        ended_at=found.ended_at,
+        detail=outage.detail,
+        started_at=outage.started_at,
+        ended_at=outage.ended_at,
     )

@@ -19,7 +19,7 @@ COUNTERS = {
     "rejected": ("rejected", "Calls stopped by a circuit breaker or a limit."),
     "timeouts": ("timeouts", "Attempts that timed out."),
 }
-_DESIGNED = """EXISTS (
+_IS_IN_DESIGN = """EXISTS (
     SELECT FROM registry_indexedcontract designed
     WHERE designed.name = said.contract AND designed.revision_id = (
         SELECT release.revision_id FROM registry_release release
@@ -33,11 +33,11 @@ _TOTALS = f"""
     FROM registry_traffictotal said
     JOIN registry_integration integration ON integration.id = said.integration_id
     JOIN registry_environment environment ON environment.id = said.environment_id
-    WHERE {_DESIGNED} ORDER BY 1, 2, 3
+    WHERE {_IS_IN_DESIGN} ORDER BY 1, 2, 3
 """  # noqa: S608
 
 
-class Traffic(Collector):
+class TrafficCollector(Collector):
     """Collects the totals and the latencies."""
 
     def collect(self) -> Iterator[Metric]:
@@ -47,10 +47,10 @@ class Traffic(Collector):
         with connection.cursor() as cursor:
             cursor.execute(_TOTALS)
             totals = cursor.fetchall()
-        for place, (name, text) in enumerate(COUNTERS.values(), start=len(LABELS)):
+        for column, (name, text) in enumerate(COUNTERS.values(), start=len(LABELS)):
             counter = CounterMetricFamily(f"registry_integration_{name}", text, labels=LABELS)
             for row in totals:
-                counter.add_metric(row[: len(LABELS)], row[place])
+                counter.add_metric(row[: len(LABELS)], row[column])
             yield counter
         text = "Duration of calls in milliseconds, from the SDKs that report it."
         histogram = HistogramMetricFamily("registry_integration_latency_ms", text, labels=LABELS)

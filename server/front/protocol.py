@@ -9,7 +9,7 @@ from typing import Any
 import httptools
 from uvicorn.protocols.http.httptools_impl import STATUS_LINE, HttpToolsProtocol
 
-from api.etags import unchanged
+from api.etags import is_unchanged
 from api.live import access
 from registry.live.snapshot import Grant, Scope
 from registry.live.wire import PreparedResponse, encode_headers
@@ -128,7 +128,7 @@ class SettingsProtocol(HttpToolsProtocol):
         if self.parked or self.transport.is_closing():
             # The request was pipelined behind a pending response. The client has to repeat it on a new connection.
             self.is_overtaken = self.was_answered = True
-        elif self.is_usual and self.url.startswith(access.ALL) and self._is_free() and self._answer():
+        elif self.is_usual and self.url.startswith(access.SETTINGS_PATH) and self._is_free() and self._answer():
             self.was_answered = True
         else:
             self._go_usual_way()
@@ -178,7 +178,7 @@ class SettingsProtocol(HttpToolsProtocol):
             return False
         keep_alive = parser.should_keep_alive()
         if self.authorization is not None and method == b"GET" and keep_alive:
-            grant = access.grant_of(desk.snapshot, self.authorization)
+            grant = access.find_grant(desk.snapshot, self.authorization)
             if grant is not None and grant.scope is not None and grant.ends_at > desk.now:
                 ready = grant.scope.responses.get(self.url)
                 if ready is not None:
@@ -203,7 +203,7 @@ class SettingsProtocol(HttpToolsProtocol):
     def _say(self, ready: PreparedResponse, grant: Grant) -> None:
         grant.was_used = True
         held, desk = self.held, self.desk
-        if held is not None and (held == ready.etag or unchanged(held.decode("latin-1"), ready.etag.decode())):
+        if held is not None and (held == ready.etag or is_unchanged(held.decode("latin-1"), ready.etag.decode())):
             desk.counts["not_modified"] += 1
             self.transport.write(desk.not_modified + ready.unchanged)
             return
@@ -216,22 +216,24 @@ class SettingsProtocol(HttpToolsProtocol):
 
     def _consider(self, asked: SettingsRequest, *, is_last: bool = False) -> bool:
         desk = self.desk
-        if asked.path not in (access.ALL, access.STREAM) and not access.NAMES.fullmatch(asked.path):
+        if asked.path not in (access.SETTINGS_PATH, access.STREAM_PATH) and not access.INTEGRATION_PATH.fullmatch(
+            asked.path
+        ):
             return False
         try:
-            wait = access.wait_of(asked.query.decode("latin-1"))
+            wait = access.parse_wait(asked.query.decode("latin-1"))
         except access.BadQuery:
             return False
         if asked.authorization is None:
-            return self._refuse(asked, "token-needed", access.NOTHING_SENT)
-        grant = access.grant_of(desk.snapshot, asked.authorization)
+            return self._refuse(asked, "token-needed", access.TOKEN_MISSING)
+        grant = access.find_grant(desk.snapshot, asked.authorization)
         if grant is None or grant.ends_at <= desk.now:
             return self._doubt(asked, is_known=grant is not None, is_last=is_last)
         if grant.scope is None:
-            return self._refuse(asked, "not-allowed", access.PERSONAL, fix=access.PERSONAL_FIX)
+            return self._refuse(asked, "not-allowed", access.PERSONAL_TOKEN, fix=access.PERSONAL_TOKEN_FIX)
         grant.was_used = True
         counter = desk.snapshot.numbers.get(grant.scope.environment, 0)
-        if asked.path == access.STREAM:
+        if asked.path == access.STREAM_PATH:
             return not asked.is_head and self._follow_from(asked, grant, grant.scope, counter)
         ready = grant.scope.answer(asked.path)
         if ready is None:
@@ -264,7 +266,7 @@ class SettingsProtocol(HttpToolsProtocol):
 
     def _send(self, ready: PreparedResponse, *, held: bytes | None, asked: SettingsRequest) -> None:
         """Send the release, or a 304 response if the client already has it."""
-        is_held = held is not None and (held == ready.etag or unchanged(held.decode("latin-1"), ready.etag.decode()))
+        is_held = held is not None and (held == ready.etag or is_unchanged(held.decode("latin-1"), ready.etag.decode()))
         self.desk.counts["not_modified" if is_held else "sent"] += 1
         lead = self.desk.not_modified if is_held else self.desk.ok
         rest = ready.unchanged if is_held else ready.head if asked.is_head else ready.whole
@@ -273,18 +275,18 @@ class SettingsProtocol(HttpToolsProtocol):
     def _refuse(self, asked: SettingsRequest, name: str, detail: str, *, fix: str = "") -> bool:
         self.desk.counts[REFUSALS[name]] += 1
         more = {"token-needed": access.CHALLENGE, "not-ready": {"Retry-After": "5"}}.get(name)
-        rest = access.refusal(name, asked.path, detail, fix=fix, headers=more)
+        rest = access.build_error_response(name, asked.path, detail, fix=fix, headers=more)
         if asked.is_head:
             rest = rest[: rest.index(b"\r\n\r\n") + 4]
-        self._write(STATUS_LINE[access.status_of(name)] + self.desk.lead, rest, keep_alive=asked.keep_alive)
+        self._write(STATUS_LINE[access.get_status(name)] + self.desk.lead, rest, keep_alive=asked.keep_alive)
         return True
 
     def _doubt(self, asked: SettingsRequest, *, is_known: bool, is_last: bool) -> bool:
         """Query the database before refusing an unknown token, since it may be new."""
         if not is_known and (self.desk.stale_seconds or (is_last and not self._has_asked_anew())):
-            return self._refuse(asked, "not-ready", access.UNCHECKED)
+            return self._refuse(asked, "not-ready", access.TOKEN_UNCHECKED)
         if is_last or self.desk.stale_seconds:
-            return self._refuse(asked, "token-needed", access.OPENS_NOTHING)
+            return self._refuse(asked, "token-needed", access.TOKEN_INVALID)
         return self._ask_anew(asked)
 
     def _ask_anew(self, asked: SettingsRequest) -> bool:
@@ -335,7 +337,7 @@ class SettingsProtocol(HttpToolsProtocol):
         if seen > counter and not self._has_asked_anew():
             # Another front may have newer data, or this one may have had it before a restart.
             is_hopeless = self.desk.stale_seconds or self.asked_in_turn
-            return self._refuse(asked, "not-ready", access.BEHIND) if is_hopeless else self._ask_anew(asked)
+            return self._refuse(asked, "not-ready", access.SERVER_BEHIND) if is_hopeless else self._ask_anew(asked)
         # A number higher than any issued here dates from before a restored backup.
         return self._follow(grant, scope, counter, scope.list_newer_than(seen if seen <= counter else 0))
 

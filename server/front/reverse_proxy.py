@@ -11,7 +11,7 @@ from typing import Any
 import httpcore
 from uvicorn._types import ASGIReceiveCallable, ASGISendCallable, HTTPScope
 
-from api.problems import MEDIA_TYPE, document
+from api.problems import MEDIA_TYPE, build_body
 from server.front import numbers
 from server.front.shared_state import Desk
 from server.front.web_processes import Webs
@@ -175,7 +175,7 @@ def _away(path: str) -> tuple[bytes, bytes]:
 
 def _problem(path: str, name: str, detail: str, *, status: int | None = None) -> tuple[bytes, bytes]:
     if path.startswith("/api/"):
-        return document(name, path, detail, status=status), MEDIA_TYPE.encode()
+        return build_body(name, path, detail, status=status), MEDIA_TYPE.encode()
     return f"{detail}\n".encode(), b"text/plain; charset=utf-8"
 
 

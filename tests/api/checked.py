@@ -9,7 +9,7 @@ import yaml
 from django.test import Client
 from jsonschema import Draft202012Validator
 
-from api.openapi import description
+from api.openapi import build_description
 from api.problems import MEDIA_TYPE
 
 COMMON = {404, 405}
@@ -63,7 +63,7 @@ def operation_of(method: str, response: Any) -> dict[str, Any] | None:
     if match is None:
         return None
     path = "/" + re.sub(r"<(?:\w+:)?(\w+)>", r"{\1}", match.route)
-    operations = description()["paths"].get(path, {})
+    operations = build_description()["paths"].get(path, {})
     found: dict[str, Any] | None = operations.get("get" if method == "HEAD" else method.lower())
     return found
 
@@ -75,5 +75,5 @@ def hold_to_schema(value: Any, schema: dict[str, Any]) -> None:
 
 @cache
 def validator(schema: str) -> Draft202012Validator:
-    whole = {**json.loads(schema), "components": description()["components"]}
+    whole = {**json.loads(schema), "components": build_description()["components"]}
     return Draft202012Validator(whole, format_checker=Draft202012Validator.FORMAT_CHECKER)

@@ -12,7 +12,7 @@ from django.test import Client
 from jsonschema import Draft202012Validator
 from openapi_spec_validator import validate
 
-from api.openapi import description
+from api.openapi import build_description
 from registry.record import SECTIONS, documents
 from tests.landscape import document
 
@@ -34,13 +34,13 @@ def test_the_description_is_valid_openapi(client: Client) -> None:
 
 
 def test_every_reference_leads_somewhere() -> None:
-    text = json.dumps(description())
+    text = json.dumps(build_description())
     named = set(re.findall(r'"#/components/schemas/([^"]+)"', text))
-    assert named <= set(description()["components"]["schemas"])
+    assert named <= set(build_description()["components"]["schemas"])
 
 
 def test_the_design_record_is_described_field_by_field() -> None:
-    schemas = description()["components"]["schemas"]
+    schemas = build_description()["components"]["schemas"]
     assert tuple(schemas["DesignRecord"]["properties"]) == SECTIONS
     field = schemas["Timeouts"]["properties"]["read_ms"]
     assert field == {
@@ -54,7 +54,7 @@ def test_the_design_record_is_described_field_by_field() -> None:
 
 
 def test_every_field_of_every_component_has_its_sentence() -> None:
-    schemas: dict[str, Any] = description()["components"]["schemas"]
+    schemas: dict[str, Any] = build_description()["components"]["schemas"]
     silent = [
         f"{name}.{field}"
         for name, schema in schemas.items()
@@ -65,7 +65,7 @@ def test_every_field_of_every_component_has_its_sentence() -> None:
 
 
 def test_every_operation_says_what_it_does_and_how_it_is_refused() -> None:
-    for path, operations in description()["paths"].items():
+    for path, operations in build_description()["paths"].items():
         for method, operation in operations.items():
             assert operation["description"], (method, path)
             if path.startswith("/api/v1") and path not in PUBLIC:
@@ -102,11 +102,11 @@ def test_a_docs_page_loads_only_what_we_serve(client: Client, page: str) -> None
     ],
 )
 def test_each_way_to_send_a_token_is_described(path: str, schemes: list[str]) -> None:
-    described = description()
+    described = build_description()
     [operation] = described["paths"][path].values()
     assert [name for each in operation["security"] for name in each] == schemes
     assert set(schemes) <= described["components"]["securitySchemes"].keys()
 
 
 def test_files_are_described_as_the_format_has_them_since_3_1() -> None:
-    assert '"binary"' not in json.dumps(description())
+    assert '"binary"' not in json.dumps(build_description())

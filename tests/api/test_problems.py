@@ -12,7 +12,7 @@ from tests.api.checked import CheckedClient
 
 @pytest.mark.parametrize("name", KINDS)
 def test_the_type_of_a_problem_is_an_address_that_explains_it(client: Client, name: str) -> None:
-    shown = problems.problem(RequestFactory().get("/"), name)
+    shown = problems.problem_response(RequestFactory().get("/"), name)
     page = client.get(f"/api/problems/{name}")
     assert page.status_code == 200
     assert KINDS[name].fix in page.content.decode()
@@ -24,7 +24,7 @@ def test_an_unknown_kind_has_no_page(client: Client) -> None:
 
 
 def test_what_was_sent_is_shown_without_its_half_characters() -> None:
-    shown = problems.problem(RequestFactory().get("/"), "invalid", "\ud800 is odd")
+    shown = problems.problem_response(RequestFactory().get("/"), "invalid", "\ud800 is odd")
     assert shown.content.decode()
 
 

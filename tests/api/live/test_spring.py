@@ -134,14 +134,14 @@ def test_nothing_is_sent_again_that_is_held(service: Client) -> None:
 
 
 def test_what_looks_like_a_placeholder_is_escaped() -> None:
-    flat = dict(spring._flat({"a": {"b.c": ["${HOME}", "plain"], "d": True}}, ""))
+    flat = dict(spring._flatten({"a": {"b.c": ["${HOME}", "plain"], "d": True}}, ""))
     assert flat == {"a[b.c][0]": "\\${HOME}", "a[b.c][1]": "plain", "a.d": True}
-    assert spring._nested(flat) == {"a": {"[b.c]": ["\\${HOME}", "plain"], "d": True}}
+    assert spring._nest(flat) == {"a": {"[b.c]": ["\\${HOME}", "plain"], "d": True}}
 
 
 def test_properties_are_written_as_java_reads_them() -> None:
-    assert spring._property("a\\b\nc é 👩") == "a\\\\b\\nc \\u00e9 \\ud83d\\udc69"
-    assert spring._property(True) == "true"
+    assert spring._format_property("a\\b\nc é 👩") == "a\\\\b\\nc \\u00e9 \\ud83d\\udc69"
+    assert spring._format_property(True) == "true"
 
 
 READ_BY_JAVA = """
@@ -167,7 +167,7 @@ def test_java_reads_every_name_and_value_as_it_was(tmp_path: Path) -> None:
         "!tab\t": "\tt#",
         "e": "",
     }
-    text = "".join(f"{spring._name(name)}: {spring._property(value)}\n" for name, value in given.items())
+    text = "".join(f"{spring._escape_name(name)}: {spring._format_property(value)}\n" for name, value in given.items())
     (program := tmp_path / "Read.java").write_text(READ_BY_JAVA)
     read = subprocess.run(["java", str(program)], input=text.encode(), capture_output=True, check=True, timeout=60)
     told = [bytes.fromhex(line).decode() for line in read.stdout.decode().split("\n")[:-1]]

@@ -106,7 +106,7 @@ def test_settings_are_sent_without_the_cache(
         asked.append(1)
         raise RedisError
 
-    monkeypatch.setattr(xds_sent, "_left_alone_until", 0.0)
+    monkeypatch.setattr(xds_sent, "_paused_until", 0.0)
     monkeypatch.setattr(xds_sent, "cache", SimpleNamespace(get=away, set=away, delete=away))
     for _ in range(4):
         assert ask(service, node={"id": "envoy-1"}).status_code == 200

@@ -57,8 +57,8 @@ def test_not_ready_without_postgresql(db: None, client: Client, monkeypatch: pyt
 def test_not_ready_while_a_migration_is_to_apply(db: None, client: Client, monkeypatch: pytest.MonkeyPatch) -> None:
     from api.monitoring import health
 
-    known = health.known_migrations() | {("registry", "9999_tomorrow")}
-    monkeypatch.setattr(health, "known_migrations", lambda: known)
+    known = health.list_known_migrations() | {("registry", "9999_tomorrow")}
+    monkeypatch.setattr(health, "list_known_migrations", lambda: known)
     answer = client.get("/healthz/ready")
     assert answer.status_code == 503
     assert answer.json()["checks"]["migrations"] == "1 to apply"
