@@ -6,7 +6,7 @@ from dataclasses import dataclass, replace
 from typing import Any
 
 from console.changes import Cells, Marker
-from console.changes.html import plain
+from console.changes.html import format_value
 from registry.diff import Change, Consequence, assess, breaks, compare, list_not_compared
 from registry.diff.changes import list_fields
 from registry.record import SECTIONS, DesignRecord, labels, pointers
@@ -91,89 +91,99 @@ class Comparison:
         return self.page + 1 if self.page < self.pages else None
 
 
-def compared(
+def build_comparison(
     before: DesignRecord | None,
     after: DesignRecord,
     *,
     section: str = "",
     only_breaking: bool = False,
     page: int = 1,
-    apart: bool = False,
+    side_by_side: bool = False,
     limit: int = MAX_CHANGES,
 ) -> Comparison:
     """Compare two records, optionally only one section or only breaking changes. `page` selects the page of changes."""
     changes = compare(before, after)
-    breaking = {id(each) for each in changes if before is not None and breaks(each)}
-    asked = [each for each in changes if section in ("", each.section) and (not only_breaking or id(each) in breaking)]
-    pages = max(1, -(-len(asked) // limit))
+    breaking = {id(change) for change in changes if before is not None and breaks(change)}
+    matching = [
+        change
+        for change in changes
+        if section in ("", change.section) and (not only_breaking or id(change) in breaking)
+    ]
+    pages = max(1, -(-len(matching) // limit))
     page = min(max(page, 1), pages)
-    shown = asked[(page - 1) * limit : page * limit]
-    weighed = assess(before, after, changes)
-    told, folded = weighed[:MAX_CONSEQUENCES], weighed[MAX_CONSEQUENCES : 20 * MAX_CONSEQUENCES]
+    page_changes = matching[(page - 1) * limit : page * limit]
+    consequences = assess(before, after, changes)
+    visible, folded = consequences[:MAX_CONSEQUENCES], consequences[MAX_CONSEQUENCES : 20 * MAX_CONSEQUENCES]
     return Comparison(
         changes=tuple(changes),
-        total=sum(each.kind != "reformatted" for each in changes),
+        total=sum(change.kind != "reformatted" for change in changes),
         breaking=len(breaking),
-        contents=tuple(_counted(changes, breaking)),
-        sections=tuple(_shown(shown, after, breaking, Marker(apart=apart))),
-        rest=tuple(_counted(asked[page * limit :], breaking)),
-        consequences=_by_subject(told),
-        more_consequences=_by_subject(folded),
-        left_out=len(weighed) - len(told) - len(folded),
-        worse=sum(each.verdict == "worse" for each in weighed),
-        better=sum(each.verdict == "better" for each in weighed),
+        contents=tuple(_count_by_section(changes, breaking)),
+        sections=tuple(_build_sections(page_changes, after, breaking, Marker(side_by_side=side_by_side))),
+        rest=tuple(_count_by_section(matching[page * limit :], breaking)),
+        consequences=_group_by_subject(visible),
+        more_consequences=_group_by_subject(folded),
+        left_out=len(consequences) - len(visible) - len(folded),
+        worse=sum(consequence.verdict == "worse" for consequence in consequences),
+        better=sum(consequence.verdict == "better" for consequence in consequences),
         section=section,
         only_breaking=only_breaking,
         page=page,
         pages=pages,
-        is_apart=apart,
+        is_apart=side_by_side,
     )
 
 
-def _by_subject(consequences: Iterable[Consequence]) -> tuple[tuple[str, tuple[Consequence, ...]], ...]:
-    found: defaultdict[str, list[Consequence]] = defaultdict(list)
-    for each in consequences:
-        found[each.about].append(each)
-    return tuple((about, tuple(each)) for about, each in found.items())
+def _group_by_subject(consequences: Iterable[Consequence]) -> tuple[tuple[str, tuple[Consequence, ...]], ...]:
+    groups: defaultdict[str, list[Consequence]] = defaultdict(list)
+    for consequence in consequences:
+        groups[consequence.about].append(consequence)
+    return tuple((about, tuple(group)) for about, group in groups.items())
 
 
-def _counted(changes: Iterable[Change], breaking: set[int]) -> Iterator[Section]:
+def _count_by_section(changes: Iterable[Change], breaking: set[int]) -> Iterator[Section]:
     counts: Counter[str] = Counter()
-    grave: Counter[str] = Counter()
-    for each in changes:
-        counts[each.section] += each.kind != "reformatted"
-        grave[each.section] += id(each) in breaking
+    breaking_counts: Counter[str] = Counter()
+    for change in changes:
+        counts[change.section] += change.kind != "reformatted"
+        breaking_counts[change.section] += id(change) in breaking
     for name in SECTIONS:
         if name in counts:
-            yield Section(name, labels.format_field(name), counts[name], grave[name])
+            yield Section(name, labels.format_field(name), counts[name], breaking_counts[name])
 
 
-def _shown(changes: Sequence[Change], after: DesignRecord, breaking: set[int], marker: Marker) -> Iterator[Section]:
-    for section in _counted(changes, breaking):
-        together: defaultdict[str, list[Change]] = defaultdict(list)
-        for each in changes:
-            if each.section == section.name:
-                together[_parent(each)].append(each)
-        groups = (_group(path, each, after, breaking, marker) for path, each in together.items())
+def _build_sections(
+    changes: Sequence[Change], after: DesignRecord, breaking: set[int], marker: Marker
+) -> Iterator[Section]:
+    for section in _count_by_section(changes, breaking):
+        by_parent: defaultdict[str, list[Change]] = defaultdict(list)
+        for change in changes:
+            if change.section == section.name:
+                by_parent[_get_parent_path(change)].append(change)
+        groups = (_build_group(path, siblings, after, breaking, marker) for path, siblings in by_parent.items())
         yield replace(section, groups=tuple(groups))
 
 
-def _parent(change: Change) -> str:
+def _get_parent_path(change: Change) -> str:
     """Return the path of the part or the list that the change belongs to."""
     last = pointers.split(change.path)[-1]
     return change.path.removesuffix(last).removesuffix(".")
 
 
-def _group(path: str, changes: Sequence[Change], after: DesignRecord, breaking: set[int], marker: Marker) -> Group:
-    above = changes[0].label.split(" › ")[1:-1]
+def _build_group(
+    path: str, changes: Sequence[Change], after: DesignRecord, breaking: set[int], marker: Marker
+) -> Group:
+    parent_labels = changes[0].label.split(" › ")[1:-1]
     rows = []
     for change in changes:
         name = change.label.split(" › ")[-1]
         rows.append(Row(change, name, id(change) in breaking, marker.cells(change), not list_not_compared(change)))
-    return Group(" › ".join(above), tuple(rows), tuple(_unchanged(path, {each.path for each in changes}, after)))
+    return Group(
+        " › ".join(parent_labels), tuple(rows), tuple(_list_unchanged(path, {change.path for change in changes}, after))
+    )
 
 
-def _unchanged(path: str, changed: set[str], record: DesignRecord) -> Iterator[tuple[str, str]]:
+def _list_unchanged(path: str, changed: set[str], record: DesignRecord) -> Iterator[tuple[str, str]]:
     """Yield the unchanged values next to the changed ones."""
     try:
         part = pointers.resolve(record, path) if path else None
@@ -183,7 +193,7 @@ def _unchanged(path: str, changed: set[str], record: DesignRecord) -> Iterator[t
         for field in list_fields(type(part)):
             value = getattr(part, field.name)
             if pointers.join(path, field.name) not in changed and value not in (None, ()) and not _holds_parts(value):
-                yield field.title, plain(dump(value), field.unit, field.widget)
+                yield field.title, format_value(dump(value), field.unit, field.widget)
 
 
 def _holds_parts(value: Any) -> bool:

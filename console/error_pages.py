@@ -29,7 +29,7 @@ TOO_LARGE = DomainError(
 )
 
 
-def unreadable(request: PageRequest, exception: Exception) -> HttpResponse:
+def handle_bad_request(request: PageRequest, exception: Exception) -> HttpResponse:
     """Answer a form or an address that cannot be parsed."""
     if not isinstance(exception, RequestDataTooBig | TooManyFieldsSent):
         return render(request, "400.html", status=HTTPStatus.BAD_REQUEST)
@@ -39,50 +39,53 @@ def unreadable(request: PageRequest, exception: Exception) -> HttpResponse:
     return render(request, "400.html", {"refusal": TOO_LARGE}, status=status)
 
 
-def broken(request: PageRequest) -> HttpResponse:
+def handle_server_error(request: PageRequest) -> HttpResponse:
     """Answer an unexpected error. The status is 503 while the database is unavailable, so that clients retry."""
-    if not is_database_away(sys.exc_info()[1]):
+    if not is_database_unavailable(sys.exc_info()[1]):
         return server_error(request)
     page = loader.render_to_string("503.html")
     return HttpResponse(page, status=HTTPStatus.SERVICE_UNAVAILABLE, headers={"Retry-After": "5"})
 
 
-def is_database_away(fault: BaseException | None) -> bool:
+def is_database_unavailable(error: BaseException | None) -> bool:
     """Whether the connection to the database failed or was closed. Errors in a statement do not count."""
-    if not isinstance(fault, OperationalError | InterfaceError):
+    if not isinstance(error, OperationalError | InterfaceError):
         return False
-    state = getattr(fault.__cause__, "sqlstate", None)
+    state = getattr(error.__cause__, "sqlstate", None)
     return state is None or state.startswith(("08", "57P"))
 
 
-def problems_of(refused: DomainError) -> list[Problem]:
+def list_problems(error: DomainError) -> list[Problem]:
     """Return an error's problems by field, or the error itself as a problem without a field."""
-    return refused.problems if isinstance(refused, Invalid) else [Problem("", refused.message, refused.fix)]
+    return error.problems if isinstance(error, Invalid) else [Problem("", error.message, error.fix)]
 
 
-def sentences(refused: DomainError, labels: Mapping[str, str]) -> list[str]:
+def describe_error(error: DomainError, labels: Mapping[str, str]) -> list[str]:
     """Describe an error in sentences, using the page's labels for the fields."""
-    if not isinstance(refused, Invalid):
-        return [f"{refused.message} {refused.fix}".strip()]
-    return [f"“{labels.get(each.path, each.path)}” {each.message}. {each.fix}".strip() for each in refused.problems]
+    if not isinstance(error, Invalid):
+        return [f"{error.message} {error.fix}".strip()]
+    return [
+        f"“{labels.get(problem.path, problem.path)}” {problem.message}. {problem.fix}".strip()
+        for problem in error.problems
+    ]
 
 
-def status_of(refused: DomainError) -> HTTPStatus:
+def get_status(error: DomainError) -> HTTPStatus:
     """Return the HTTP status for an error."""
-    return next(code for kind, code in STATUSES if isinstance(refused, kind))
+    return next(code for kind, code in STATUSES if isinstance(error, kind))
 
 
-class Refusals:
+class DomainErrorMiddleware:
     """Middleware that shows an error page when a console view raises DomainError."""
 
-    def __init__(self, respond: Callable[[HttpRequest], HttpResponseBase]) -> None:
-        self.respond = respond
+    def __init__(self, get_response: Callable[[HttpRequest], HttpResponseBase]) -> None:
+        self.get_response = get_response
 
     def __call__(self, request: PageRequest) -> HttpResponseBase:
-        return self.respond(request)
+        return self.get_response(request)
 
     def process_exception(self, request: PageRequest, exception: Exception) -> HttpResponse | None:
         if not isinstance(exception, DomainError):
             return None
-        status = status_of(exception)
+        status = get_status(exception)
         return render(request, f"{status}.html", {"refusal": exception}, status=status)

@@ -11,7 +11,7 @@ MAX_CHOICES = 200
 """The maximum number of choices in a menu."""
 
 
-class NamedField(forms.ModelChoiceField):  # type: ignore[type-arg]  # generic for the checker only
+class SlugChoiceField(forms.ModelChoiceField):  # type: ignore[type-arg]  # generic for the checker only
     """A system or team by its slug. Shown as a menu if there are few choices, or else as a text field."""
 
     def __init__(self, queryset: Any, *, help_text: str, required: bool = True, empty_label: str = "Choose…") -> None:
@@ -19,7 +19,7 @@ class NamedField(forms.ModelChoiceField):  # type: ignore[type-arg]  # generic f
             queryset, to_field_name="slug", help_text=help_text, required=required, empty_label=empty_label
         )
 
-    def __deepcopy__(self, memo: Any) -> "NamedField":
+    def __deepcopy__(self, memo: Any) -> "SlugChoiceField":
         """Each form has its own copy of the field, which counts the choices again."""
         field = super().__deepcopy__(memo)
         assert field.queryset is not None
@@ -33,7 +33,7 @@ class NamedField(forms.ModelChoiceField):  # type: ignore[type-arg]  # generic f
         return super().to_python(value.strip().lower() if isinstance(value, str) else value)
 
 
-def put_problems(form: forms.Form, error: DomainError) -> None:
+def add_form_errors(form: forms.Form, error: DomainError) -> None:
     """Show the error of a service on a form, next to the fields that it is about."""
     if not isinstance(error, Invalid):
         form.add_error(None, f"{error.message.rstrip('.')}. {error.fix}")

@@ -7,7 +7,7 @@ from html import escape
 from django.utils.safestring import SafeString
 from pydantic_core import from_json, to_json
 
-MAX_COLOURED_LENGTH = 40_000
+MAX_HIGHLIGHTED_LENGTH = 40_000
 _TOKENS = re.compile(
     r"""(?=["/#a-z\d-])(?:(?P<k>"(?:[^"\\\n]++|\\.)*+"(?=\s*:))"""
     r"""|(?P<s>"(?:[^"\\\n]++|\\.)*+")"""
@@ -21,22 +21,22 @@ _JSON_STRING = re.compile(r'("[^"\\]*+(?:\\.[^"\\]*+)*+")')
 _JSON_NUMBER = re.compile(r"[-0-9][-+.e0-9]*")
 
 
-def coloured(text: str, language: str, max_length: int = MAX_COLOURED_LENGTH) -> SafeString:
+def highlight_code(text: str, language: str, max_length: int = MAX_HIGHLIGHTED_LENGTH) -> SafeString:
     """Return `text` escaped, with its tokens in <span> elements. Valid JSON is formatted first."""
-    mark = _marked
+    mark = _mark_tokens
     if language == "json":
         with suppress(ValueError):
-            text, mark = to_json(from_json(text.encode(), allow_inf_nan=False), indent=2).decode(), _marked_json
+            text, mark = to_json(from_json(text.encode(), allow_inf_nan=False), indent=2).decode(), _mark_json_tokens
     # Without quotes, escaping adds nothing that looks like a token. The result is for an element, not an attribute.
     escaped = escape(text, quote=False)
     return SafeString(mark(escaped) if len(text) <= max_length else escaped)
 
 
-def _marked(text: str) -> str:
-    return _TOKENS.sub(lambda found: f'<span class="{found.lastgroup}">{found[0]}</span>', text)
+def _mark_tokens(text: str) -> str:
+    return _TOKENS.sub(lambda match: f'<span class="{match.lastgroup}">{match[0]}</span>', text)
 
 
-def _marked_json(text: str) -> str:
+def _mark_json_tokens(text: str) -> str:
     """Do the same for formatted JSON without a call per token: take the strings out, mark the rest, put them back."""
     parts = _JSON_STRING.split(text)
     outline = _JSON_NUMBER.sub(r'<span class="n">\g<0></span>', "$".join(parts[::2]))

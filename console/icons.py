@@ -33,7 +33,7 @@ _LEVELS = ("low", "medium", "high", "critical")
 
 
 @functools.cache
-def icon(name: str) -> SafeString:
+def render_icon(name: str) -> SafeString:
     """Return the icon called `name`. Icons are hidden from screen readers."""
     shape = mark_safe(_SHAPES[name])  # noqa: S308 - our own constant
     return format_html(
@@ -44,12 +44,12 @@ def icon(name: str) -> SafeString:
 
 
 @functools.lru_cache
-def bars(level: str) -> SafeString:
+def draw_bars(level: str) -> SafeString:
     """Draw four bars, of which the level determines how many are filled."""
-    full = _LEVELS.index(level) + 1 if level in _LEVELS else 0
-    drawn = format_html_join(
+    filled = _LEVELS.index(level) + 1 if level in _LEVELS else 0
+    rects = format_html_join(
         "",
         '<rect x="{}" y="{}" width="3.5" height="{}" rx=".75" fill="currentColor" opacity="{}"/>',
-        ((place * 5, 9 - place * 3, 3 + place * 3, 1 if place < full else 0.25) for place in range(4)),
+        ((index * 5, 9 - index * 3, 3 + index * 3, 1 if index < filled else 0.25) for index in range(4)),
     )
-    return format_html('<svg viewBox="0 0 19 12" aria-hidden="true">{}</svg>', drawn)
+    return format_html('<svg viewBox="0 0 19 12" aria-hidden="true">{}</svg>', rects)

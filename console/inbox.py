@@ -11,10 +11,10 @@ from django.shortcuts import render
 from django.urls import reverse
 from django.utils import timezone
 
-from console.people import signed_in
+from console.people import get_user
 from console.requests import PageRequest
 from console.review import discussion
-from console.templatetags.editing import plain
+from console.templatetags.editing import as_text
 from registry import permissions
 from registry.dead_letters import undecided
 from registry.models import Comment, Integration, Override, Person, RedriveJob, Review, Thread, Visit
@@ -22,20 +22,20 @@ from registry.models import inbox as queries
 from registry.models.people import select_display_name
 from registry.quantities.plurals import format_count
 
-MAX_SHOWN = 20
+MAX_ROWS = 20
 MAX_RECENT = 5
-MAX_BURNING = 5
-OF_REVIEW = ("version", "due_at", "integration__name", "integration__slug")
-SIZE = ("change_note", "changed_fields", "is_breaking", "is_fully_compared", "revision__based_on")
-OF_REVISION = ("revision__major", "revision__minor", "revision__integration__name", "revision__integration__slug")
-OF_VISIT = ("at", *OF_REVISION, "review__version", "review__state")
-OF_OVERRIDE = ("integration__name", "integration__slug", "environment__name")
-NOW, LATE, DUE, TALK, NEWS = range(5)
+MAX_URGENT_SOURCES = 5
+REVIEW_FIELDS = ("version", "due_at", "integration__name", "integration__slug")
+SIZE_FIELDS = ("change_note", "changed_fields", "is_breaking", "is_fully_compared", "revision__based_on")
+REVISION_FIELDS = ("revision__major", "revision__minor", "revision__integration__name", "revision__integration__slug")
+VISIT_FIELDS = ("at", *REVISION_FIELDS, "review__version", "review__state")
+OVERRIDE_FIELDS = ("integration__name", "integration__slug", "environment__name")
+NOW, LATE, DUE, DISCUSSION, NEWS = range(5)
 """Levels of urgency, the most urgent first."""
 
 
 @dataclass(frozen=True, slots=True)
-class Waiting:
+class PendingRows:
     """The first rows of a kind of task, and their total number up to a limit."""
 
     rows: tuple[Any, ...]
@@ -45,7 +45,7 @@ class Waiting:
         return bool(self.rows)
 
 
-NOTHING = Waiting((), "0")
+NO_ROWS = PendingRows((), "0")
 
 
 @dataclass(frozen=True, slots=True)
@@ -54,11 +54,11 @@ class Task:
 
     urgency: int
     moment: datetime
-    about_moment: str
+    at_label: str
     """What `moment` stands for, such as "due" or "oldest"."""
     icon: str
     title: str
-    soft: str
+    detail: str
     """Details next to the title: a version, an environment or a field."""
     text: str
     url: str
@@ -71,222 +71,239 @@ class Task:
 
 
 def inbox(request: PageRequest) -> HttpResponse:
-    by = signed_in(request)
-    held = permissions.get_permissions(by)
-    drafts = _cut(queries.list_drafts(by, limit=MAX_SHOWN + 1))
+    by = get_user(request)
+    granted = permissions.get_permissions(by)
+    drafts = _truncate(queries.list_drafts(by, limit=MAX_ROWS + 1))
     present = queries.check_presence(by)
     waiting = {
-        "to_sign": _to_sign(by),
-        "to_second": _redrives_to_approve(by, held),
-        "to_answer": _first(Thread.objects.waiting_for(by), "path", *OF_REVISION) if present.has_threads else NOTHING,
-        "changed": _first(Visit.objects.with_changes_for(by), *OF_VISIT, *_name_of("review__ended_by"))
+        "to_sign": _load_reviews_to_sign(by),
+        "to_second": _load_redrives_to_approve(by, granted),
+        "to_answer": _load_first(Thread.objects.waiting_for(by), "path", *REVISION_FIELDS)
+        if present.has_threads
+        else NO_ROWS,
+        "changed": _load_first(
+            Visit.objects.with_changes_for(by), *VISIT_FIELDS, *_list_name_fields("review__ended_by")
+        )
         if present.has_visits
-        else NOTHING,
+        else NO_ROWS,
     }
-    burning = undecided.list_longest_waiting(by, limit=MAX_BURNING) if present.has_dead_letters else []
+    urgent_sources = undecided.list_longest_waiting(by, limit=MAX_URGENT_SOURCES) if present.has_dead_letters else []
     tasks = [
-        *_dead_letters(burning, held),
-        *_signatures(waiting["to_sign"].rows),
-        *_redrives(waiting["to_second"].rows),
-        *(_overrides(by) if held & {"override_settings", "approve_revision"} else ()),
-        *(_retirements(Integration.objects.awaiting_retirement(by)[:MAX_SHOWN]) if "approve_revision" in held else ()),
-        *_returned(drafts.rows),
-        *_comments(waiting["to_answer"].rows),
-        *_changes(waiting["changed"].rows),
+        *_build_dead_letter_tasks(urgent_sources, granted),
+        *_build_signature_tasks(waiting["to_sign"].rows),
+        *_build_redrive_tasks(waiting["to_second"].rows),
+        *(_build_override_tasks(by) if granted & {"override_settings", "approve_revision"} else ()),
+        *(
+            _build_retirement_tasks(Integration.objects.awaiting_retirement(by)[:MAX_ROWS])
+            if "approve_revision" in granted
+            else ()
+        ),
+        *_build_revision_tasks(drafts.rows),
+        *_build_comment_tasks(waiting["to_answer"].rows),
+        *_build_change_tasks(waiting["changed"].rows),
     ]
     context = waiting | {
         "tasks": sorted(tasks, key=lambda task: (task.urgency, task.moment)),
-        "is_cut": any(each.count.endswith("+") for each in waiting.values()),
-        "submitted": _cut(queries.list_submitted(by, limit=MAX_SHOWN + 1)),
+        "is_cut": any(pending.count.endswith("+") for pending in waiting.values()),
+        "submitted": _truncate(queries.list_submitted(by, limit=MAX_ROWS + 1)),
         "drafts": drafts,
         "recent": queries.list_recently_approved(limit=MAX_RECENT),
         "running": queries.list_active_overrides(limit=MAX_RECENT),
-        "burning": burning,
-        "may_edit": "write_record" in held,
+        "burning": urgent_sources,
+        "may_edit": "write_record" in granted,
         "is_empty": not present.has_integrations,
     }
     return render(request, "console/inbox.html", context)
 
 
-def _first(found: QuerySet[Any], *fields: str) -> Waiting:
-    return _cut(_lean(found, *fields)[: MAX_SHOWN + 1])
+def _load_first(queryset: QuerySet[Any], *fields: str) -> PendingRows:
+    return _truncate(_load_only(queryset, *fields)[: MAX_ROWS + 1])
 
 
-def _cut(found: Iterable[Any]) -> Waiting:
-    rows = tuple(found)
-    return Waiting(rows[:MAX_SHOWN], f"{MAX_SHOWN}+" if len(rows) > MAX_SHOWN else str(len(rows)))
+def _truncate(all_rows: Iterable[Any]) -> PendingRows:
+    rows = tuple(all_rows)
+    return PendingRows(rows[:MAX_ROWS], f"{MAX_ROWS}+" if len(rows) > MAX_ROWS else str(len(rows)))
 
 
-def _lean(found: Any, *fields: str) -> Any:
+def _load_only(queryset: Any, *fields: str) -> Any:
     """Load only these fields. The more columns a query has, the longer Django takes to build it."""
     related = {field.rpartition("__")[0] for field in fields if "__" in field}
-    return found.select_related(None).select_related(*related).defer(None).only(*fields)
+    return queryset.select_related(None).select_related(*related).defer(None).only(*fields)
 
 
-def _name_of(person: str) -> tuple[str, ...]:
+def _list_name_fields(person: str) -> tuple[str, ...]:
     return tuple(f"{person}__{field}" for field in ("first_name", "last_name", "username"))
 
 
-def _to_sign(by: Person) -> Waiting:
-    found = Review.objects.waiting_for(by).annotate(author=select_display_name("submitted_by"))
-    return _cut(found.values_list(*OF_REVIEW, *SIZE, "author", named=True)[: MAX_SHOWN + 1])
+def _load_reviews_to_sign(by: Person) -> PendingRows:
+    reviews = Review.objects.waiting_for(by).annotate(author=select_display_name("submitted_by"))
+    return _truncate(reviews.values_list(*REVIEW_FIELDS, *SIZE_FIELDS, "author", named=True)[: MAX_ROWS + 1])
 
 
-def _redrives_to_approve(by: Person, held: frozenset[str]) -> Waiting:
+def _load_redrives_to_approve(by: Person, granted: frozenset[str]) -> PendingRows:
     """Return the redrives that `permissions.may_second` lets this user approve."""
-    if not held & {"redrive_letters", "approve_revision"}:
-        return NOTHING
-    asked = RedriveJob.objects.filter(state=RedriveJob.State.AWAITING_APPROVAL).exclude(requested_by=by)
-    place = ("source__integration__name", "source__broker__environment__name")
-    return _first(
-        asked.order_by("requested_at", "id"), "total", "reason", "requested_at", *place, *_name_of("requested_by")
+    if not granted & {"redrive_letters", "approve_revision"}:
+        return NO_ROWS
+    jobs = RedriveJob.objects.filter(state=RedriveJob.State.AWAITING_APPROVAL).exclude(requested_by=by)
+    source_fields = ("source__integration__name", "source__broker__environment__name")
+    return _load_first(
+        jobs.order_by("requested_at", "id"),
+        "total",
+        "reason",
+        "requested_at",
+        *source_fields,
+        *_list_name_fields("requested_by"),
     )
 
 
-def _signatures(reviews: Iterable[Any]) -> Iterator[Task]:
+def _build_signature_tasks(reviews: Iterable[Any]) -> Iterator[Task]:
     now = timezone.now()
-    for each in reviews:
+    for review in reviews:
         size = "First version"
-        if each.revision__based_on and each.changed_fields is not None:
-            size = f"{format_count(each.changed_fields, 'field')} changed"
+        if review.revision__based_on and review.changed_fields is not None:
+            size = f"{format_count(review.changed_fields, 'field')} changed"
         verdict = ""
-        if each.is_breaking and each.revision__based_on:
+        if review.is_breaking and review.revision__based_on:
             verdict = ", breaking"
-        elif each.is_fully_compared is False:
+        elif review.is_fully_compared is False:
             verdict = ", not fully compared"
         yield Task(
-            LATE if each.due_at < now else DUE,
-            each.due_at,
+            LATE if review.due_at < now else DUE,
+            review.due_at,
             "due",
             "edit",
-            each.integration__name,
-            each.version,
-            f"{size}{verdict}. " + ": ".join(filter(None, (each.author, each.change_note))),
-            reverse("review", args=[each.integration__slug]),
+            review.integration__name,
+            review.version,
+            f"{size}{verdict}. " + ": ".join(filter(None, (review.author, review.change_note))),
+            reverse("review", args=[review.integration__slug]),
             "Sign",
         )
 
 
-def _redrives(jobs: Iterable[Any]) -> Iterator[Task]:
-    for each in jobs:
+def _build_redrive_tasks(jobs: Iterable[Any]) -> Iterator[Task]:
+    for job in jobs:
         yield Task(
             DUE,
-            each.requested_at,
+            job.requested_at,
             "requested",
             "up",
-            f"Redrive {format_count(each.total, 'message')} of {each.source.integration.name}",
-            each.source.broker.environment.name,
-            f"{each.requested_by.name}: {each.reason}",
-            reverse("redrive", args=[each.pk]),
+            f"Redrive {format_count(job.total, 'message')} of {job.source.integration.name}",
+            job.source.broker.environment.name,
+            f"{job.requested_by.name}: {job.reason}",
+            reverse("redrive", args=[job.pk]),
             "Approve",
         )
 
 
-def _overrides(by: Person) -> Iterator[Task]:
+def _build_override_tasks(by: Person) -> Iterator[Task]:
     ended = Override.objects.to_review().exclude(begun_by=by).order_by("ended_at")
-    for each in _lean(ended, "ended_at", "reason", *OF_OVERRIDE, *_name_of("begun_by"))[:MAX_SHOWN]:
-        assert each.ended_at is not None
+    for override in _load_only(ended, "ended_at", "reason", *OVERRIDE_FIELDS, *_list_name_fields("begun_by"))[
+        :MAX_ROWS
+    ]:
+        assert override.ended_at is not None
         yield Task(
             DUE,
-            each.ended_at,
+            override.ended_at,
             "ended",
             "warning",
-            f"Override of {each.integration.name}",
-            each.environment.name,
-            f"{each.begun_by.name}: {each.reason}",
-            reverse("override", args=[each.integration.slug, each.pk]),
+            f"Override of {override.integration.name}",
+            override.environment.name,
+            f"{override.begun_by.name}: {override.reason}",
+            reverse("override", args=[override.integration.slug, override.pk]),
             "Review",
         )
 
 
-def _retirements(integrations: Iterable[Integration]) -> Iterator[Task]:
-    for each in integrations:
-        assert each.retirement_requested_at is not None
-        assert each.retirement_requested_by is not None
+def _build_retirement_tasks(integrations: Iterable[Integration]) -> Iterator[Task]:
+    for integration in integrations:
+        assert integration.retirement_requested_at is not None
+        assert integration.retirement_requested_by is not None
         yield Task(
             DUE,
-            each.retirement_requested_at,
+            integration.retirement_requested_at,
             "requested",
             "cross",
-            f"Retire {each.name}",
+            f"Retire {integration.name}",
             "",
-            f"{each.retirement_requested_by.name}: {each.retirement_reason}",
-            reverse("retire", args=[each.slug]),
+            f"{integration.retirement_requested_by.name}: {integration.retirement_reason}",
+            reverse("retire", args=[integration.slug]),
             "Decide",
         )
 
 
-def _dead_letters(sources: Iterable[Any], held: frozenset[str]) -> Iterator[Task]:
-    for each in sources:
-        if not (each.is_mine or "redrive_letters" in held):
+def _build_dead_letter_tasks(sources: Iterable[Any], granted: frozenset[str]) -> Iterator[Task]:
+    for source in sources:
+        if not (source.is_mine or "redrive_letters" in granted):
             continue
-        many = f"More than {undecided.MAX_COUNT:,}" if each.opened > undecided.MAX_COUNT else f"{each.opened:,}"
+        count_text = (
+            f"More than {undecided.MAX_COUNT:,}" if source.opened > undecided.MAX_COUNT else f"{source.opened:,}"
+        )
         yield Task(
             NOW,
-            each.since,
+            source.since,
             "oldest",
             "error",
-            f"Dead letters of {each.integration.name}",
-            each.broker.environment.name,
-            f"{many} open in {each.place}",
-            reverse("source", args=[each.pk]),
+            f"Dead letters of {source.integration.name}",
+            source.broker.environment.name,
+            f"{count_text} open in {source.place}",
+            reverse("source", args=[source.pk]),
             "Investigate",
         )
 
 
-def _returned(integrations: Iterable[Any]) -> Iterator[Task]:
-    for each in integrations:
-        if each.last_review == Review.State.CHANGES_REQUESTED:
+def _build_revision_tasks(integrations: Iterable[Any]) -> Iterator[Task]:
+    for integration in integrations:
+        if integration.last_review == Review.State.CHANGES_REQUESTED:
             yield Task(
-                TALK,
-                each.updated_at,
+                DISCUSSION,
+                integration.updated_at,
                 "saved",
                 "edit",
-                each.name,
-                each.version,
+                integration.name,
+                integration.version,
                 "Changes were requested.",
-                reverse("review", args=[each.slug]),
+                reverse("review", args=[integration.slug]),
                 "Revise",
             )
 
 
-def _comments(threads: Iterable[Any]) -> Iterator[Task]:
+def _build_comment_tasks(threads: Iterable[Any]) -> Iterator[Task]:
     threads = list(threads)
-    said = Comment.objects.select_related("by").in_bulk([each.last for each in threads])
-    for each in threads:
-        last, integration = said[each.last], each.revision.integration
-        words = last.text or f"proposes “{plain(last.proposal)}”"
+    comments = Comment.objects.select_related("by").in_bulk([thread.last for thread in threads])
+    for thread in threads:
+        last, integration = comments[thread.last], thread.revision.integration
+        text = last.text or f"proposes “{as_text(last.proposal)}”"
         yield Task(
-            TALK,
+            DISCUSSION,
             last.at,
             "",
             "hint",
             integration.name,
-            discussion.label_of(each.path),
-            f"{last.by.name}: {words}",
-            f"{reverse('review', args=[integration.slug])}#thread-{each.pk}",
+            discussion.format_path(thread.path),
+            f"{last.by.name}: {text}",
+            f"{reverse('review', args=[integration.slug])}#thread-{thread.pk}",
             "Reply",
         )
 
 
-def _changes(visits: Iterable[Any]) -> Iterator[Task]:
-    for each in visits:
+def _build_change_tasks(visits: Iterable[Any]) -> Iterator[Task]:
+    for visit in visits:
         news = []
-        if each.newer:
-            news.append(f"A new round after {each.review.version}, which you saw")
-        elif each.review.ended_by:
-            news.append(f"{each.review.get_state_display()} by {each.review.ended_by.name}")
-        if each.comments:
-            news.append(format_count(each.comments, "comment"))
-        url = reverse("review", args=[each.revision.integration.slug])
+        if visit.newer:
+            news.append(f"A new round after {visit.review.version}, which you saw")
+        elif visit.review.ended_by:
+            news.append(f"{visit.review.get_state_display()} by {visit.review.ended_by.name}")
+        if visit.comments:
+            news.append(format_count(visit.comments, "comment"))
+        url = reverse("review", args=[visit.revision.integration.slug])
         yield Task(
             NEWS,
-            each.at,
+            visit.at,
             "viewed",
             "outline",
-            each.revision.integration.name,
-            each.newer or each.review.version,
+            visit.revision.integration.name,
+            visit.newer or visit.review.version,
             "; ".join(news),
-            f"{url}?since=seen" if each.newer else f"{url}#discussion" if each.comments else url,
+            f"{url}?since=seen" if visit.newer else f"{url}#discussion" if visit.comments else url,
             "View changes",
         )

@@ -10,7 +10,7 @@ from django.urls import reverse
 
 from console import listings
 from console.listings import Listing, ListQuery
-from console.people import signed_in
+from console.people import get_user
 from console.requests import PageRequest
 from registry.models import choices
 
@@ -30,46 +30,53 @@ class Menu:
     chosen: str
 
 
-def answer(
+def render_list(
     request: PageRequest,
     listing: Listing,
     *,
-    found: Callable[[ListQuery], dict[str, Any]],
+    results: Callable[[ListQuery], dict[str, Any]],
     menus: Menus = (),
-    whole: Callable[[], dict[str, Any]] = dict,
+    page_context: Callable[[], dict[str, Any]] = dict,
 ) -> HttpResponse:
-    """Render a list. `found` reads the rows, and `whole` returns the context that only the whole page needs.
+    """Render a list. `results` reads the rows, and `page_context` returns the context that only the whole page needs.
 
     `menus` are the filters, each with a name, a label, and a function that reads its choices. The template for the
     results is console/lists/<list>.html.
     """
-    by = signed_in(request)
-    asked = ListQuery.of(listing, request.GET)
-    is_part = request.htmx.target == "found"
-    if not is_part and (query := listings.elsewhere(request, asked, by)):
+    by = get_user(request)
+    list_query = ListQuery.parse(listing, request.GET)
+    is_partial = request.htmx.target == "found"
+    if not is_partial and (query := listings.apply_preferences(request, list_query, by)):
         return redirect(f"{reverse(listing.page)}?{query}")
     part = f"console/lists/{listing.page}.html"
-    context = listings.head(asked, by) | {"asked": asked, "is_part": is_part, "part": part} | found(asked)
-    if is_part:
+    context = (
+        listings.build_head_context(list_query, by)
+        | {"asked": list_query, "is_part": is_partial, "part": part}
+        | results(list_query)
+    )
+    if is_partial:
         return render(request, "console/lists/found.html", context)
-    read = [Menu(name, label, offered(), asked.filters[name]) for name, label, offered in menus]
+    all_menus = [Menu(name, label, load_choices(), list_query.filters[name]) for name, label, load_choices in menus]
     # Menus without choices are hidden.
-    shown = [menu for menu in read if menu.choices is None or menu.choices or menu.chosen]
-    context |= {"menus": shown, "kept": _kept(asked, {menu.name for menu in shown})} | whole()
+    visible_menus = [menu for menu in all_menus if menu.choices is None or menu.choices or menu.chosen]
+    context |= {
+        "menus": visible_menus,
+        "kept": _list_hidden_params(list_query, {menu.name for menu in visible_menus}),
+    } | page_context()
     return render(request, "console/lists/list.html", context)
 
 
-def named(kind: str) -> Sequence[Choice] | None:
+def load_choices(kind: str) -> Sequence[Choice] | None:
     """Return the slugs and names of "teams" or "systems" for a menu, or None if there are too many."""
-    return all_or_none(choices.read(kind, limit=MAX_CHOICES + 1)[kind])
+    return limit_choices(choices.read(kind, limit=MAX_CHOICES + 1)[kind])
 
 
-def all_or_none(found: Sequence[Choice]) -> Sequence[Choice] | None:
-    return found if len(found) <= MAX_CHOICES else None
+def limit_choices(options: Sequence[Choice]) -> Sequence[Choice] | None:
+    return options if len(options) <= MAX_CHOICES else None
 
 
-def _kept(asked: ListQuery, controls: set[str]) -> dict[str, str]:
+def _list_hidden_params(list_query: ListQuery, controls: set[str]) -> dict[str, str]:
     """Return the parameters that have no control on the page, so that the next search keeps them."""
-    said = {name: value for name, value in asked.filters.items() if name not in controls | {"q"}}
-    said |= {"order": "" if asked.order == "name" else asked.order, "columns": asked.column_names}
-    return {name: value for name, value in said.items() if value}
+    params = {name: value for name, value in list_query.filters.items() if name not in controls | {"q"}}
+    params |= {"order": "" if list_query.order == "name" else list_query.order, "columns": list_query.column_names}
+    return {name: value for name, value in params.items() if value}

@@ -43,12 +43,12 @@ class Listing:
 
     @property
     def url(self) -> str:
-        return navigation.address(self.page)
+        return navigation.get_url(self.page)
 
-    def named(self, names: list[str]) -> tuple[Column, ...]:
+    def pick_columns(self, names: list[str]) -> tuple[Column, ...]:
         """Return the columns with these names in the list's own order, or the default columns if no name is known."""
-        chosen = tuple(each for each in self.columns if each.name in names)
-        return chosen or tuple(each for each in self.columns if each.name in self.usual)
+        selected = tuple(column for column in self.columns if column.name in names)
+        return selected or tuple(column for column in self.columns if column.name in self.usual)
 
 
 @dataclass(frozen=True, slots=True)
@@ -62,22 +62,22 @@ class ListQuery:
     cursor: str
 
     @classmethod
-    def of(cls, listing: Listing, query: QueryDict) -> "ListQuery":
-        filters = {name: plain(query.get(name, "")) for name in listing.filters}
+    def parse(cls, listing: Listing, query: QueryDict) -> "ListQuery":
+        filters = {name: clean_param(query.get(name, "")) for name in listing.filters}
         order = query.get("order", "")
-        known = order.removeprefix("-") in listing.orders
-        columns = listing.named(query.get("columns", "").split(","))
-        cursor = plain(query.get("cursor", ""), max_length=MAX_CURSOR_LENGTH)
-        return cls(listing, filters, order if known else "name", columns, cursor)
+        is_known = order.removeprefix("-") in listing.orders
+        columns = listing.pick_columns(query.get("columns", "").split(","))
+        cursor = clean_param(query.get("cursor", ""), max_length=MAX_CURSOR_LENGTH)
+        return cls(listing, filters, order if is_known else "name", columns, cursor)
 
     @property
     def field(self) -> str:
         """The field to sort by, as `keyset` expects it."""
-        sign = "-" if self.is_falling else ""
+        sign = "-" if self.is_descending else ""
         return f"{sign}{self.listing.orders[self.order.removeprefix('-')]}"
 
     @property
-    def is_falling(self) -> bool:
+    def is_descending(self) -> bool:
         return self.order.startswith("-")
 
     @property
@@ -87,15 +87,15 @@ class ListQuery:
     @property
     def column_names(self) -> str:
         """The columns for the query string, or an empty string for the default columns."""
-        names = [each.name for each in self.columns]
+        names = [column.name for column in self.columns]
         return "" if set(names) == set(self.listing.usual) else ",".join(names)
 
     @property
     def query(self) -> str:
         """The canonical query string, without default values."""
         order = "" if self.order == "name" else self.order
-        said = {**self.filters, "order": order, "columns": self.column_names}
-        return urlencode({name: value for name, value in said.items() if value})
+        params = {**self.filters, "order": order, "columns": self.column_names}
+        return urlencode({name: value for name, value in params.items() if value})
 
     def without(self, name: str) -> str:
         """Return the query string without one filter."""
@@ -104,51 +104,57 @@ class ListQuery:
     def chips(self) -> list[dict[str, str]]:
         """Return a description of each filter, with the query string without that filter."""
         return [
-            {"words": _words(name, value), "without": self.without(name)}
+            {"words": _describe_filter(name, value), "without": self.without(name)}
             for name, value in self.filters.items()
             if value
         ]
 
-    def for_reader(self, by: Person) -> dict[str, str]:
+    def to_arguments(self, by: Person) -> dict[str, str]:
         """Return the filters as arguments for the service, with "me" replaced by the user's name."""
-        asked = {"search" if name == "q" else name: value for name, value in self.filters.items()}
-        return asked | {"owner": by.username} if asked.get("owner") == ME else asked
+        arguments = {"search" if name == "q" else name: value for name, value in self.filters.items()}
+        return arguments | {"owner": by.username} if arguments.get("owner") == ME else arguments
 
 
-def elsewhere(request: PageRequest, asked: ListQuery, by: Person) -> str | None:
+def apply_preferences(request: PageRequest, list_query: ListQuery, by: Person) -> str | None:
     """Return the query string with the user's default view and columns, or None if the address needs no change."""
-    preferences = ListPreference.objects.filter(person=by.pk, page=asked.listing.page).order_by()
+    preferences = ListPreference.objects.filter(person=by.pk, page=list_query.listing.page).order_by()
     columns, default_query = next(iter(preferences.values_list("columns", "default_view__query")), ([], None))
-    wanted = asked
+    preferred = list_query
     if not request.GET and default_query is not None:
-        wanted = ListQuery.of(asked.listing, QueryDict(default_query))
-    if "columns" not in request.GET and not wanted.column_names and columns:
-        wanted = ListQuery(wanted.listing, wanted.filters, wanted.order, asked.listing.named(columns), wanted.cursor)
-    if wanted.query == asked.query:
+        preferred = ListQuery.parse(list_query.listing, QueryDict(default_query))
+    if "columns" not in request.GET and not preferred.column_names and columns:
+        preferred = ListQuery(
+            preferred.listing,
+            preferred.filters,
+            preferred.order,
+            list_query.listing.pick_columns(columns),
+            preferred.cursor,
+        )
+    if preferred.query == list_query.query:
         return None
-    return f"{wanted.query}&{urlencode({'cursor': asked.cursor})}" if asked.cursor else wanted.query
+    return f"{preferred.query}&{urlencode({'cursor': list_query.cursor})}" if list_query.cursor else preferred.query
 
 
-def head(asked: ListQuery, by: Person) -> dict[str, Any]:
+def build_head_context(list_query: ListQuery, by: Person) -> dict[str, Any]:
     """Return the context for components/list_head.html: the saved views that this user can open, and the columns."""
-    shown = {each.name for each in asked.columns}
+    visible = {column.name for column in list_query.columns}
     return {
-        "views": list_view_tabs(by, asked.listing.page),
-        "columns_offered": [(each, each.name in shown) for each in asked.listing.columns],
+        "views": list_view_tabs(by, list_query.listing.page),
+        "columns_offered": [(column, column.name in visible) for column in list_query.listing.columns],
     }
 
 
-def plain(text: str, max_length: int = MAX_VALUE_LENGTH) -> str:
+def clean_param(text: str, max_length: int = MAX_VALUE_LENGTH) -> str:
     return text.replace("\x00", "").strip()[:max_length]
 
 
-def _words(name: str, value: str) -> str:
+def _describe_filter(name: str, value: str) -> str:
     if name == "q":
         return f"“{value}”"
     if value in (ME, NOBODY):
         return f"{labels.format_field(name)}: {value[1:]}"
-    shown = labels.format_choice(value).lower() if name in CHOICES else value
-    return f"{LABELS.get(name) or labels.format_field(name)}: {shown}"
+    label = labels.format_choice(value).lower() if name in CHOICES else value
+    return f"{LABELS.get(name) or labels.format_field(name)}: {label}"
 
 
 CHOICES = {"state", "revision_state", "type", "criticality", "role", "findings", "kind"}
@@ -257,4 +263,4 @@ EVENTS = Listing(
     orders={"name": "type"},
 )
 
-LISTINGS = {each.page: each for each in (INTEGRATIONS, SYSTEMS, TEAMS, TOPICS, EVENTS)}
+LISTINGS = {listing.page: listing for listing in (INTEGRATIONS, SYSTEMS, TEAMS, TOPICS, EVENTS)}

@@ -11,7 +11,7 @@ from registry.models import Person
 
 
 @functools.cache
-def address(name: str) -> str:
+def get_url(name: str) -> str:
     """Return the address of a page without arguments. Cached, because every page needs about 25 of them."""
     return reverse(name)
 
@@ -34,23 +34,23 @@ class Page:
 
     @property
     def url(self) -> str:
-        return address(self.name) + self.query
+        return get_url(self.name) + self.query
 
 
 @dataclass(frozen=True, slots=True)
-class Place:
+class NavEntry:
     """An entry of the main navigation."""
 
     label: str
     pages: tuple[Page, ...]
 
-    def pages_for(self, *, is_restricted: bool) -> list[Page]:
+    def list_pages(self, *, is_restricted: bool) -> list[Page]:
         return [page for page in self.pages if not (is_restricted and page.is_internal)]
 
 
-PLACES = (
-    Place("Inbox", (Page("Inbox", "home", words="home start"), Page("Notifications", "notices", words="notices"))),
-    Place(
+ENTRIES = (
+    NavEntry("Inbox", (Page("Inbox", "home", words="home start"), Page("Notifications", "notices", words="notices"))),
+    NavEntry(
         "Integrations",
         (
             Page("All", "integrations", words="integrations list", within=("/lists/", "/imports/")),
@@ -60,7 +60,7 @@ PLACES = (
             Page("Tags", "tags", words="labels"),
         ),
     ),
-    Place(
+    NavEntry(
         "Catalogue",
         (
             Page("Map", "landscape", words="landscape diagram"),
@@ -71,7 +71,7 @@ PLACES = (
             Page("Environments", "environments", words="production staging"),
         ),
     ),
-    Place(
+    NavEntry(
         "Operations",
         (
             Page("Live settings", "board", words="instances releases board"),
@@ -81,7 +81,7 @@ PLACES = (
             Page("Brokers", "brokers", words="kafka rabbitmq nats redis sqs", is_internal=True),
         ),
     ),
-    Place(
+    NavEntry(
         "Audit",
         (
             Page("Audit log", "audit-log", words="trail events history", is_internal=True),
@@ -97,7 +97,7 @@ SETTINGS = (
     Page("Approval rules", "approval-rules", words="signatures required"),
     Page("Webhooks", "webhooks", words="deliveries cloudevents", for_staff=True),
 )
-NEW: tuple[tuple[Page, Callable[[Person], bool]], ...] = (
+CREATE_PAGES: tuple[tuple[Page, Callable[[Person], bool]], ...] = (
     (Page("New integration", "integration-new", words="create add import"), permissions.may_edit),
     (Page("Import a landscape", "landscape-import", words="csv excel backstage"), permissions.may_import_landscape),
     (Page("New system", "system-new", words="create add"), permissions.may_add_system),
@@ -107,49 +107,49 @@ NEW: tuple[tuple[Page, Callable[[Person], bool]], ...] = (
 """Forms that create something, and who can use each."""
 
 
-def place_of(path: str) -> Place | None:
+def find_entry(path: str) -> NavEntry | None:
     """Return the entry of the main navigation that an address belongs to."""
-    if path == address("home"):
-        return PLACES[0]
-    return next((place for start, place in _starts() if path.startswith(start)), None)
+    if path == get_url("home"):
+        return ENTRIES[0]
+    return next((entry for prefix, entry in _list_prefixes() if path.startswith(prefix)), None)
 
 
 @functools.cache
-def _starts() -> list[tuple[str, Place]]:
+def _list_prefixes() -> list[tuple[str, NavEntry]]:
     """Return the prefixes of addresses with their navigation entries, longest first."""
-    found = [
-        (start, place)
-        for place in PLACES
-        for page in place.pages
-        for start in (address(page.name), *page.within)
-        if start != "/"
+    prefixes = [
+        (prefix, entry)
+        for entry in ENTRIES
+        for page in entry.pages
+        for prefix in (get_url(page.name), *page.within)
+        if prefix != "/"
     ]
-    return sorted(found, key=lambda each: -len(each[0]))
+    return sorted(prefixes, key=lambda pair: -len(pair[0]))
 
 
-def is_listed(place: Place, path: str) -> bool:
+def is_listed(entry: NavEntry, path: str) -> bool:
     """Whether the address is one of the pages in the navigation, and not the page of a single object."""
-    return any(address(page.name) == path for page in place.pages)
+    return any(get_url(page.name) == path for page in entry.pages)
 
 
-def matching(text: str, by: Person) -> list[Page]:
+def search_pages(text: str, by: Person) -> list[Page]:
     """Return the pages and forms that this user can open and that have a word starting with each word of `text`."""
-    wanted = text.lower().split()
-    if not wanted:
+    terms = text.lower().split()
+    if not terms:
         return []
-    made = [page for page, may in NEW if _fits(page, wanted) and may(by)]
-    listed = (
-        *(page for place in PLACES for page in place.pages_for(is_restricted=by.is_restricted)),
-        *settings_for(by),
+    create_pages = [page for page, is_allowed in CREATE_PAGES if _matches(page, terms) and is_allowed(by)]
+    pages = (
+        *(page for entry in ENTRIES for page in entry.list_pages(is_restricted=by.is_restricted)),
+        *list_settings_pages(by),
     )
-    return made + [page for page in listed if _fits(page, wanted)]
+    return create_pages + [page for page in pages if _matches(page, terms)]
 
 
-def settings_for(by: Person) -> list[Page]:
+def list_settings_pages(by: Person) -> list[Page]:
     """Return the settings pages that this user can open."""
     return [page for page in SETTINGS if by.is_staff or not page.for_staff]
 
 
-def _fits(page: Page, wanted: list[str]) -> bool:
+def _matches(page: Page, terms: list[str]) -> bool:
     words = f"{page.label} {page.words}".lower().split()
-    return all(any(word.startswith(each) for word in words) for each in wanted)
+    return all(any(word.startswith(term) for word in words) for term in terms)

@@ -1,5 +1,5 @@
 """Numbers in addresses and forms."""
 
 
-def number(text: str) -> int | None:
+def parse_number(text: str) -> int | None:
     return int(text) if text.isascii() and text.isdigit() and len(text) < 16 else None

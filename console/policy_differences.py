@@ -20,19 +20,19 @@ class Setting:
     values: tuple[Any, ...]
 
 
-def settings(policy: Policy) -> list[Setting]:
+def list_settings(policy: Policy) -> list[Setting]:
     """Return the settings for which at least one environment has its own value."""
-    found = []
+    rows = []
     for name in LIVE_PARTS:
-        parts = [getattr(each, name) for each in policy.environments]
-        stated = {field for each in parts for field in each.model_fields_set}
+        parts = [getattr(environment, name) for environment in policy.environments]
+        stated_fields = {field for part in parts for field in part.model_fields_set}
         common: Part = getattr(policy, name)
         for field, info in type(common).model_fields.items():
-            if field not in stated:
+            if field not in stated_fields:
                 continue
-            own = (getattr(each, field) for each in parts)
-            values = tuple(None if value == () else value for value in own)
+            raw_values = (getattr(part, field) for part in parts)
+            values = tuple(None if value == () else value for value in raw_values)
             if any(value is not None for value in values):
                 label = f"{common.TITLE}: {(info.title or labels.format_field(field)).lower()}"
-                found.append(Setting(label, get_unit(field, info), getattr(common, field), values))
-    return found
+                rows.append(Setting(label, get_unit(field, info), getattr(common, field), values))
+    return rows

@@ -4,26 +4,26 @@ from django.http import HttpResponse
 from django.shortcuts import render
 
 from console import navigation
-from console.people import signed_in
+from console.people import get_user
 from console.requests import PageRequest
 from registry.search import finder, question
 
-PARTS = {"search-found": "console/search/found.html", "jump-found": "console/search/jump.html"}
+PARTIALS = {"search-found": "console/search/found.html", "jump-found": "console/search/jump.html"}
 """Templates for htmx requests, by the id of the target element."""
-IN_DIALOG = 3
+PER_KIND_IN_DIALOG = 3
 """The number of results of each kind in the dialog."""
 
 
 def search(request: PageRequest) -> HttpResponse:
-    part = request.htmx.target or ""
-    asked = question.parse(request.GET.get("q", ""))
-    by = signed_in(request)
-    per_kind = IN_DIALOG if part == "jump-found" else finder.PER_KIND
+    target = request.htmx.target or ""
+    query = question.parse(request.GET.get("q", ""))
+    by = get_user(request)
+    per_kind = PER_KIND_IN_DIALOG if target == "jump-found" else finder.PER_KIND
     context = {
-        "pages": navigation.matching(asked.text, by) if part == "jump-found" else [],
-        "answer": finder.find(asked, by=by, per_kind=per_kind),
-        "asked": asked,
+        "pages": navigation.search_pages(query.text, by) if target == "jump-found" else [],
+        "answer": finder.find(query, by=by, per_kind=per_kind),
+        "asked": query,
         "kinds": question.KINDS.values(),
         "longest": question.MAX_LENGTH,
     }
-    return render(request, PARTS.get(part, "console/search/page.html"), context)
+    return render(request, PARTIALS.get(target, "console/search/page.html"), context)

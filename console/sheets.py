@@ -10,13 +10,13 @@ from django.http.response import HttpResponseBase
 from django.utils import timezone
 
 from console.listings import INTEGRATIONS, ListQuery
-from console.people import signed_in
+from console.people import get_user
 from console.requests import PageRequest
 from registry import streaming
 from registry.exporters import sheet
 from registry.models import Integration
 
-MAX_CHOSEN = 200
+MAX_SELECTED = 200
 COLUMNS = (
     *("slug", "name", "project", "state", "type", "criticality", "errors", "warnings"),
     *("created_at", "updated_at", "purpose", "owner__username", "tag_slugs", "consumers", "providers", "teams"),
@@ -27,37 +27,37 @@ Row = dict[str, Any]
 
 def integrations(request: PageRequest, format: str) -> HttpResponseBase:  # noqa: A002 - the address's own word
     """Export integrations as CSV or JSON."""
-    write = writer_of(request, format, "a list")
+    write = make_writer(request, format, "a list")
     # A form with selected rows sends the list's query string in a single field.
     query = QueryDict(request.GET["query"]) if "query" in request.GET else request.GET
-    asked = ListQuery.of(INTEGRATIONS, query)
-    found = Integration.objects.listing(**asked.for_reader(signed_in(request)))
-    if chosen := request.GET.getlist("chosen")[:MAX_CHOSEN]:
-        found = found.filter(slug__in=[each.replace("\x00", "") for each in chosen])
-    rows = found.with_tags().with_sides().order_by(asked.field, "id").values(*COLUMNS)
-    return write("integrations", map(_integration, streaming.iterate(rows)))
+    list_query = ListQuery.parse(INTEGRATIONS, query)
+    queryset = Integration.objects.listing(**list_query.to_arguments(get_user(request)))
+    if slugs := request.GET.getlist("chosen")[:MAX_SELECTED]:
+        queryset = queryset.filter(slug__in=[slug.replace("\x00", "") for slug in slugs])
+    rows = queryset.with_tags().with_sides().order_by(list_query.field, "id").values(*COLUMNS)
+    return write("integrations", map(_serialize_integration, streaming.iterate(rows)))
 
 
-def writer_of(request: PageRequest, format: str, what: str) -> Callable[[str, Iterator[Row]], HttpResponseBase]:  # noqa: A002
+def make_writer(request: PageRequest, format: str, subject: str) -> Callable[[str, Iterator[Row]], HttpResponseBase]:  # noqa: A002
     """Return a function that writes rows to a named file in this format. Raises Http404."""
     if format not in WRITERS:
-        raise Http404(f"There is no {format!r} of {what}.")
+        raise Http404(f"There is no {format!r} of {subject}.")
     media_type, write = WRITERS[format]
     # Spreadsheet programs need the byte order mark to recognize UTF-8, but other programs may not support it.
-    mark = ["\ufeff"] if format == "csv" and "spreadsheet" in request.GET else []
+    bom = ["\ufeff"] if format == "csv" and "spreadsheet" in request.GET else []
 
-    def written(name: str, rows: Iterator[Row]) -> HttpResponseBase:
+    def write_response(name: str, rows: Iterator[Row]) -> HttpResponseBase:
         file = f"{name}-{timezone.now():%Y-%m-%d}.{format}"
         return StreamingHttpResponse(
-            chain(mark, write(rows)),
+            chain(bom, write(rows)),
             content_type=media_type,
             headers={"Content-Disposition": f'attachment; filename="{file}"', "Cache-Control": "no-store"},
         )
 
-    return written
+    return write_response
 
 
-def _integration(row: Row) -> Row:
+def _serialize_integration(row: Row) -> Row:
     return {
         "slug": row["slug"],
         "name": row["name"],
@@ -65,9 +65,9 @@ def _integration(row: Row) -> Row:
         "state": row["state"],
         "type": row["type"],
         "criticality": row["criticality"],
-        "version": _version(row, "current"),
+        "version": _format_version(row, "current"),
         "revision_state": row["current__state"],
-        "in_force": _version(row, "in_force"),
+        "in_force": _format_version(row, "in_force"),
         "consumers": ", ".join(row["consumers"]),
         "providers": ", ".join(row["providers"]),
         "teams": ", ".join(row["teams"]),
@@ -81,19 +81,19 @@ def _integration(row: Row) -> Row:
     }
 
 
-def _version(row: Row, revision: str) -> str:
+def _format_version(row: Row, revision: str) -> str:
     major = row[f"{revision}__major"]
     return "" if major is None else f"{major}.{row[f'{revision}__minor']}"
 
 
-def _csv(rows: Iterator[Row]) -> Iterator[str]:
+def _write_csv(rows: Iterator[Row]) -> Iterator[str]:
     for number, row in enumerate(rows):
         if not number:
             yield sheet.format_row(row)
         yield sheet.format_row(row.values())
 
 
-def _json(rows: Iterator[Row]) -> Iterator[str]:
+def _write_json(rows: Iterator[Row]) -> Iterator[str]:
     yield "["
     for number, row in enumerate(rows):
         yield f"{',' if number else ''}\n{json.dumps(row, ensure_ascii=False)}"
@@ -101,6 +101,6 @@ def _json(rows: Iterator[Row]) -> Iterator[str]:
 
 
 WRITERS: dict[str, tuple[str, Callable[[Iterator[Row]], Iterator[str]]]] = {
-    "csv": ("text/csv; charset=utf-8; header=present", _csv),
-    "json": ("application/json; charset=utf-8", _json),
+    "csv": ("text/csv; charset=utf-8; header=present", _write_csv),
+    "json": ("application/json; charset=utf-8", _write_json),
 }

@@ -12,7 +12,7 @@ from registry.models import Integration, Person, Revision, Version, find_version
 
 def find(slug: str) -> Integration:
     """Return the integration with its newest revision and the one in force."""
-    found = (
+    queryset = (
         Integration.objects.select_related("current__created_by", "in_force", "owner", "retirement_requested_by")
         .with_tags()
         .with_override()
@@ -21,15 +21,15 @@ def find(slug: str) -> Integration:
         .defer("in_force__document")
         .annotate(older_document=Case(When(in_force=F("current"), then=None), default="in_force__document"))
     )
-    integration = get_object_or_404(found, slug=slug)
+    integration = get_object_or_404(queryset, slug=slug)
     if integration.current and integration.in_force:
         is_same = integration.in_force_id == integration.current_id
         integration.in_force.document = integration.current.document if is_same else vars(integration)["older_document"]
     return integration
 
 
-def revision(integration: Integration, version: str) -> Revision:
-    """Return the revision with this version, or the newest one if `version` is empty."""
+def get_revision(integration: Integration, version: str) -> Revision:
+    """Return the revision with this version, or the newest one if `get_version` is empty."""
     if not version:
         assert integration.current is not None
         return integration.current
@@ -41,27 +41,27 @@ def revision(integration: Integration, version: str) -> Revision:
     )
 
 
-def version(integration: Integration, name: str) -> Version:
+def get_version(integration: Integration, name: str) -> Version:
     """Return the version with this name, which may also be a text that was only reviewed. The default is the newest
     one.
     """
     if not name:
         assert integration.current is not None
         return to_version(integration.current)
-    found = find_version(integration, name)
-    if found is None:
+    named_version = find_version(integration, name)
+    if named_version is None:
         raise Http404(f"There is no version {name!r}.")
-    return found
+    return named_version
 
 
-def head(integration: Integration, *, by: Person, tab: str) -> dict[str, Any]:
+def build_head_context(integration: Integration, *, by: Person, tab: str) -> dict[str, Any]:
     """Return the context for components/integration_head.html."""
     record = (integration.in_force or integration.current or Revision()).document or {}
     return {
         "integration": integration,
         "tab": tab,
         "may_edit": permissions.may_edit(by, integration),
-        "links": [each for each in record.get("overview", {}).get("links", ()) if each.get("url")],
+        "links": [link for link in record.get("overview", {}).get("links", ()) if link.get("url")],
     }
 
 

@@ -11,20 +11,20 @@ from registry.record.characters import is_plain, reveal_hidden
 
 _PIECES = re.compile(r"(?:<textarea\b|<script\b).*?(?:</textarea>|</script>)|<[^>]*>", re.DOTALL | re.IGNORECASE)
 """Matches everything that is not displayed text. The values of form fields must stay unchanged."""
-_SPOKEN = re.compile(r"""(\s(?:title|aria-label|alt)=)("[^"]*"|'[^']*')""", re.IGNORECASE)
+_SPOKEN_ATTRIBUTES = re.compile(r"""(\s(?:title|aria-label|alt)=)("[^"]*"|'[^']*')""", re.IGNORECASE)
 
 
 class VisibleTemplates(DjangoTemplates):
     """The template engine for all pages, fragments and e-mails."""
 
     def get_template(self, template_name: str) -> Any:
-        return _Shown(super().get_template(template_name))
+        return _VisibleTemplate(super().get_template(template_name))
 
     def from_string(self, template_code: str) -> Any:
-        return _Shown(super().from_string(template_code))
+        return _VisibleTemplate(super().from_string(template_code))
 
 
-class _Shown:
+class _VisibleTemplate:
     """A template whose output has its invisible characters replaced."""
 
     def __init__(self, template: Template) -> None:
@@ -34,11 +34,11 @@ class _Shown:
         return getattr(self._template, name)
 
     def render(self, context: dict[str, Any] | None = None, request: HttpRequest | None = None) -> SafeString:
-        written = self._template.render(context, request)
-        return mark_safe(written if is_plain(written) else shown(written))  # noqa: S308 - as safe as it was
+        html = self._template.render(context, request)
+        return mark_safe(html if is_plain(html) else reveal_invisible(html))  # noqa: S308 - as safe as it was
 
 
-def shown(html: str) -> str:
+def reveal_invisible(html: str) -> str:
     """Make characters visible in the text of HTML and in attributes that are read aloud, but not in the values of
     fields.
     """
@@ -46,7 +46,7 @@ def shown(html: str) -> str:
     for piece in _PIECES.finditer(html):
         parts += [
             reveal_hidden(html[end : piece.start()]),
-            _SPOKEN.sub(lambda found: reveal_hidden(found[0]), piece[0]),
+            _SPOKEN_ATTRIBUTES.sub(lambda match: reveal_hidden(match[0]), piece[0]),
         ]
         end = piece.end()
     return "".join([*parts, reveal_hidden(html[end:])])

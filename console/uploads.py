@@ -15,7 +15,7 @@ from registry.services.authoring import uploads
 _EXCEEDED = "console.exceeded_upload_limit"
 
 
-class Bounded(FileUploadHandler):
+class BoundedUploadHandler(FileUploadHandler):
     """Parses forms with files. It replaces Django's parser, which drops the folders from their names."""
 
     def handle_raw_input(
@@ -64,9 +64,9 @@ class _Receiver(FileUploadHandler):
         raise StopUpload
 
 
-def uploaded(request: PageRequest) -> tuple[str, bytes] | None:
+def read_upload(request: PageRequest) -> tuple[str, bytes] | None:
     """Return the name and content of the uploaded file, or of a zip archive of several. Raises Invalid."""
-    files = [(each.path, each.read()) for each in request.FILES.getlist("file") if isinstance(each, _File)]
+    files = [(file.path, file.read()) for file in request.FILES.getlist("file") if isinstance(file, _File)]
     if _EXCEEDED in request.META:
         raise Invalid([request.META[_EXCEEDED]])
     if len(files) < 2:

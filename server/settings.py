@@ -80,7 +80,7 @@ MIDDLEWARE = [
     "django.middleware.clickjacking.XFrameOptionsMiddleware",
     "allauth.account.middleware.AccountMiddleware",
     "server.access.Access",
-    "console.error_pages.Refusals",
+    "console.error_pages.DomainErrorMiddleware",
 ]
 
 ROOT_URLCONF = "server.urls"
@@ -163,7 +163,7 @@ CSRF_COOKIE_NAME = "registry_csrf"
 SESSION_COOKIE_SAMESITE = CSRF_COOKIE_SAMESITE = "Lax"
 SESSION_COOKIE_AGE = 12 * 60 * 60
 CSRF_COOKIE_HTTPONLY = True
-CSRF_FAILURE_VIEW = "console.accounts.session.form_refused"
+CSRF_FAILURE_VIEW = "console.accounts.session.handle_csrf_failure"
 
 # The number of days between reminders for a review that is not signed.
 REMIND_AFTER_DAYS = number("REMIND_AFTER_DAYS", default=3)
@@ -213,7 +213,7 @@ DATA_UPLOAD_MAX_MEMORY_SIZE = 2 * 1024 * 1024
 DATA_UPLOAD_MAX_NUMBER_FIELDS = 20_000
 # Uploads are kept in memory up to the maximum size of an import, and discarded beyond that. None is written to disk.
 DATA_UPLOAD_MAX_NUMBER_FILES = 10_000
-FILE_UPLOAD_HANDLERS = ["console.uploads.Bounded"]
+FILE_UPLOAD_HANDLERS = ["console.uploads.BoundedUploadHandler"]
 
 # --- language and files ------------------------------------------------------------------------------------------
 

@@ -22,5 +22,5 @@ for module in ("api.urls", "console.urls"):
     if find_spec(module):
         urlpatterns.append(path("", include(module)))
 
-handler400 = "console.error_pages.unreadable"
-handler500 = "console.error_pages.broken"
+handler400 = "console.error_pages.handle_bad_request"
+handler500 = "console.error_pages.handle_server_error"

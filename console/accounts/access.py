@@ -6,19 +6,19 @@ from django.http import HttpResponse
 from django.shortcuts import redirect, render
 from django.views.decorators.http import require_http_methods
 
-from console.people import signed_in
+from console.people import get_user
 from console.requests import PageRequest
 from registry import permissions
 from registry.errors import DomainError
 from registry.models import Person, filter_by_permission
 from registry.services.accounts import access as modes
 
-MAX_NAMED = 20
+MAX_NAMES = 20
 
 
 @require_http_methods(["GET", "HEAD", "POST"])
 def access(request: PageRequest) -> HttpResponse:
-    by = signed_in(request)
+    by = get_user(request)
     if request.method == "POST":
         permissions.require_access_editor(by)
         mode = request.POST.get("mode")
@@ -33,12 +33,12 @@ def access(request: PageRequest) -> HttpResponse:
         "may_manage": may_manage,
         "may_read_people": may_manage or permissions.may_read_people(by),
         "roles": set(by.groups.values_list("name", flat=True)),
-        "without_team": _architects_without_team()[:MAX_NAMED] if may_manage else [],
+        "without_team": _select_architects_without_team()[:MAX_NAMES] if may_manage else [],
     }
     return render(request, "console/accounts/access.html", context)
 
 
-def _architects_without_team() -> QuerySet[Person]:
+def _select_architects_without_team() -> QuerySet[Person]:
     """Select the architects who can edit almost nothing in strict mode."""
     architects = Person.objects.filter(filter_by_permission("write_record"), is_active=True, memberships__isnull=True)
     return (

@@ -12,7 +12,7 @@ from django.views.decorators.cache import never_cache
 from django.views.decorators.http import require_POST
 
 from console.accounts.forms import OVERLAPS, AwayForm, PersonalTokenForm, ServiceTokenForm
-from console.people import signed_in
+from console.people import get_user
 from console.requests import PageRequest
 from registry import permissions
 from registry.errors import DomainError
@@ -23,73 +23,75 @@ MAX_TOKENS = 200
 
 
 def account(request: PageRequest) -> HttpResponse:
-    return page(request, {})
+    return render_page(request, {})
 
 
-def page(request: PageRequest, more: Mapping[str, object], *, status: int = 200) -> HttpResponse:
-    """Render the account page with `more` in its context, such as a form with errors."""
-    return render(request, "console/accounts/account.html", {**_context(signed_in(request)), **more}, status=status)
+def render_page(request: PageRequest, extra_context: Mapping[str, object], *, status: int = 200) -> HttpResponse:
+    """Render the account page with `extra_context` in its context, such as a form with errors."""
+    return render(
+        request, "console/accounts/account.html", {**_build_context(get_user(request)), **extra_context}, status=status
+    )
 
 
 @never_cache
 @require_POST
 def issue(request: PageRequest) -> HttpResponse:
     """Create a token and show it once, in this response only. It is never stored in a session or a message."""
-    by = signed_in(request)
+    by = get_user(request)
     is_service = request.POST.get("kind") == Token.Kind.SERVICE
     form = ServiceTokenForm(request.POST) if is_service else PersonalTokenForm(request.POST)
     if not form.is_valid():
-        shown = {"service_form" if is_service else "personal_form": form}
-        return page(request, shown, status=400)
-    given = form.cleaned_data
-    expires_at = timezone.now() + timedelta(days=given["days"]) if given["days"] else None
+        context = {"service_form" if is_service else "personal_form": form}
+        return render_page(request, context, status=400)
+    cleaned = form.cleaned_data
+    expires_at = timezone.now() + timedelta(days=cleaned["days"]) if cleaned["days"] else None
     if is_service:
-        token, plain = tokens.issue_service(
-            name=given["name"],
-            system=given["system"],
-            environment=given["environment"],
+        token, secret = tokens.issue_service(
+            name=cleaned["name"],
+            system=cleaned["system"],
+            environment=cleaned["environment"],
             by=by,
             expires_at=expires_at,
         )
     else:
-        token, plain = tokens.issue_personal(
-            name=given["name"], person=by, by=by, expires_at=expires_at, is_read_only=given["is_read_only"]
+        token, secret = tokens.issue_personal(
+            name=cleaned["name"], person=by, by=by, expires_at=expires_at, is_read_only=cleaned["is_read_only"]
         )
-    return page(request, {"issued": token, "plain": plain})
+    return render_page(request, {"issued": token, "plain": secret})
 
 
 @never_cache
 @require_POST
 def rotate(request: PageRequest, key: int) -> HttpResponse:
     """Replace a token, and show the new one once."""
-    by, hours = signed_in(request), request.POST.get("hours", "")
-    old = get_object_or_404(_tokens(by), pk=key)
+    by, hours = get_user(request), request.POST.get("hours", "")
+    old_token = get_object_or_404(_select_tokens(by), pk=key)
     if hours not in OVERLAPS:
         raise DomainError("The token was not rotated.", "Choose when the old token stops working.")
-    token, plain = tokens.rotate(old, overlap=timedelta(hours=int(hours)), by=by)
-    return page(request, {"issued": token, "plain": plain})
+    token, secret = tokens.rotate(old_token, overlap=timedelta(hours=int(hours)), by=by)
+    return render_page(request, {"issued": token, "plain": secret})
 
 
 @require_POST
 def revoke(request: PageRequest, key: int) -> HttpResponse:
-    by = signed_in(request)
-    token = get_object_or_404(_tokens(by), pk=key)
+    by = get_user(request)
+    token = get_object_or_404(_select_tokens(by), pk=key)
     tokens.revoke(token, by=by)
     messages.success(request, f"Token {token.name} is revoked.")
     return redirect("account")
 
 
-def _tokens(by: Person) -> QuerySet[Token]:
-    mine = Q(person=by) | Q(created_by=by)
+def _select_tokens(by: Person) -> QuerySet[Token]:
+    condition = Q(person=by) | Q(created_by=by)
     if permissions.may_issue_tokens(by):
-        mine |= Q(kind=Token.Kind.SERVICE)
-    return Token.objects.filter(mine).select_related("system", "environment", "person")
+        condition |= Q(kind=Token.Kind.SERVICE)
+    return Token.objects.filter(condition).select_related("system", "environment", "person")
 
 
-def _context(by: Person) -> dict[str, object]:
+def _build_context(by: Person) -> dict[str, object]:
     may_issue = permissions.may_issue_tokens(by)
     return {
-        "tokens": _tokens(by)[:MAX_TOKENS],
+        "tokens": _select_tokens(by)[:MAX_TOKENS],
         "personal_form": PersonalTokenForm(),
         "service_form": ServiceTokenForm() if may_issue else None,
         "overlaps": OVERLAPS,

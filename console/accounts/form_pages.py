@@ -10,34 +10,34 @@ from django.http import HttpResponse
 from django.shortcuts import render
 from django.utils.cache import add_never_cache_headers
 
-from console.forms import put_problems
+from console.forms import add_form_errors
 from console.requests import PageRequest
 from registry.errors import DomainError
 from registry.services.accounts.attempts import TooManyAttempts
 
-Given = dict[str, Any]
+FormData = dict[str, Any]
 
 
-def answer(
+def handle(
     request: PageRequest,
     template: str,
     form_class: Callable[..., forms.Form],
-    submit: Callable[[Given], HttpResponse],
+    submit: Callable[[FormData], HttpResponse],
     context: Callable[[], dict[str, Any]] = dict,
     *,
-    refused_status: int = HTTPStatus.BAD_REQUEST,
+    error_status: int = HTTPStatus.BAD_REQUEST,
 ) -> HttpResponse:
     """Call `submit` with a valid form. Otherwise, or if it refuses, show the form with the reasons."""
     form = form_class(request.POST if request.method == "POST" else None)
     response, wait_seconds = None, 0
     try:
         response = submit(form.cleaned_data) if form.is_valid() else None
-    except DomainError as refused:
-        put_problems(form, refused)
-        wait_seconds = refused.wait_seconds if isinstance(refused, TooManyAttempts) else 0
+    except DomainError as error:
+        add_form_errors(form, error)
+        wait_seconds = error.wait_seconds if isinstance(error, TooManyAttempts) else 0
     if response is None:
-        shown = {"form": form, "provider": provider_name(), **context()}
-        response = render(request, template, shown, status=refused_status if form.errors else HTTPStatus.OK)
+        page_context = {"form": form, "provider": get_provider_name(), **context()}
+        response = render(request, template, page_context, status=error_status if form.errors else HTTPStatus.OK)
     if wait_seconds:
         response.status_code = HTTPStatus.TOO_MANY_REQUESTS
         response["Retry-After"] = wait_seconds
@@ -45,6 +45,6 @@ def answer(
     return response
 
 
-def provider_name() -> str:
+def get_provider_name() -> str:
     """Return the name of the identity provider, or "" without single sign-on."""
     return settings.OIDC_NAME if settings.OIDC_ISSUER else ""

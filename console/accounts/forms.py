@@ -6,7 +6,7 @@ from typing import Any
 from django import forms
 from django.utils import timezone
 
-from console.forms import NamedField
+from console.forms import SlugChoiceField
 from registry import permissions
 from registry.models import Environment, Person, System
 
@@ -36,7 +36,9 @@ class ServiceTokenForm(TokenForm):
     """A token that acts as a system in one environment."""
 
     prefix = "service"
-    system = NamedField(System.objects.all(), help_text="The token can read settings of this system's integrations.")
+    system = SlugChoiceField(
+        System.objects.all(), help_text="The token can read settings of this system's integrations."
+    )
     environment = forms.ModelChoiceField(
         Environment.objects.all(),
         empty_label="Choose…",
@@ -55,23 +57,23 @@ class AwayForm(forms.Form):
     ends_on = forms.DateField(label="Last day", widget=forms.DateInput(attrs={"type": "date"}, format="%Y-%m-%d"))
     reason = forms.CharField(max_length=200, help_text="Shown on each signature, such as “on leave”.")
 
-    def __init__(self, *args: Any, by: Person, **options: Any) -> None:
-        super().__init__(*args, **options)
+    def __init__(self, *args: Any, by: Person, **kwargs: Any) -> None:
+        super().__init__(*args, **kwargs)
         field = self.fields["delegate"]
         assert isinstance(field, forms.ModelChoiceField)
         field.queryset = permissions.select_deputies(by).order_by("first_name", "last_name", "username")
         field.label_from_instance = lambda person: f"{person.name} ({person.username})"  # type: ignore[method-assign,assignment]
         self.fields["starts_on"].initial = timezone.now().date()
 
-    def as_said(self) -> dict[str, Any]:
+    def to_arguments(self) -> dict[str, Any]:
         """Return the arguments of the service: from the start of the first day, but not before now, to the end of the
         last.
         """
-        given = self.cleaned_data
-        starts_at = datetime.combine(given["starts_on"], time(), UTC)
+        cleaned = self.cleaned_data
+        starts_at = datetime.combine(cleaned["starts_on"], time(), UTC)
         return {
-            "to": given["delegate"],
+            "to": cleaned["delegate"],
             "starts_at": max(starts_at, timezone.now()),
-            "ends_at": datetime.combine(given["ends_on"], time(), UTC) + timedelta(days=1),
-            "reason": given["reason"],
+            "ends_at": datetime.combine(cleaned["ends_on"], time(), UTC) + timedelta(days=1),
+            "reason": cleaned["reason"],
         }

@@ -8,7 +8,7 @@ from django.http import HttpResponse
 from django.shortcuts import redirect, render
 
 from console.accounts import form_pages, session, single_sign_on
-from console.accounts.form_pages import Given
+from console.accounts.form_pages import FormData
 from console.accounts.sign_in_forms import EmailForm, NewPasswordForm
 from console.requests import PageRequest
 from registry.errors import Conflict, NotAllowed
@@ -17,47 +17,47 @@ from registry.services.accounts import links, passwords
 
 
 def forgot(request: PageRequest) -> HttpResponse:
-    def submit(given: Given) -> HttpResponse:
+    def submit(cleaned: FormData) -> HttpResponse:
         if not settings.PUBLIC_URL:
             raise Conflict("This registry can't send links yet.", "Ask the operator to set PUBLIC_URL.")
-        passwords.request_reset(given["email"])
+        passwords.request_reset(cleaned["email"])
         messages.success(request, "If an account with a password has this address, a link is on its way.")
         return redirect("sign-in")
 
-    return form_pages.answer(request, "registration/forgot.html", EmailForm, submit)
+    return form_pages.handle(request, "registration/forgot.html", EmailForm, submit)
 
 
 def reset(request: PageRequest) -> HttpResponse:
     token = request.GET.get("token", "")
     try:
-        shown = {"person": links.RESET.owner(token)}
-    except NotAllowed as refused:
-        return _expired(request, refused)
+        context = {"person": links.RESET.owner(token)}
+    except NotAllowed as error:
+        return _render_expired(request, error)
 
-    def submit(given: Given) -> HttpResponse:
-        passwords.reset(token, given["new_password"])
+    def submit(cleaned: FormData) -> HttpResponse:
+        passwords.reset(token, cleaned["new_password"])
         messages.success(request, "Your password is changed. Sign in with the new one.")
         return redirect("sign-in")
 
-    return form_pages.answer(request, "registration/new_password.html", NewPasswordForm, submit, lambda: shown)
+    return form_pages.handle(request, "registration/new_password.html", NewPasswordForm, submit, lambda: context)
 
 
 def invitation(request: PageRequest) -> HttpResponse:
     token = request.GET.get("token", "")
     try:
-        shown = {"person": links.INVITATION.owner(token)}
-    except NotAllowed as refused:
-        return _expired(request, refused)
+        context = {"person": links.INVITATION.owner(token)}
+    except NotAllowed as error:
+        return _render_expired(request, error)
     if "sso" in request.POST:
         return single_sign_on.connect(request, invitation=token)
 
-    def submit(given: Given) -> HttpResponse:
-        session.begin(request, passwords.accept_invitation(token, given["new_password"]), SignIn.Method.PASSWORD)
+    def submit(cleaned: FormData) -> HttpResponse:
+        session.begin(request, passwords.accept_invitation(token, cleaned["new_password"]), SignIn.Method.PASSWORD)
         messages.success(request, "Your account is ready. You can add a second factor under Security.")
         return redirect("home")
 
-    return form_pages.answer(request, "registration/invitation.html", NewPasswordForm, submit, lambda: shown)
+    return form_pages.handle(request, "registration/invitation.html", NewPasswordForm, submit, lambda: context)
 
 
-def _expired(request: PageRequest, refused: NotAllowed) -> HttpResponse:
-    return render(request, "registration/expired.html", {"refusal": refused}, status=HTTPStatus.GONE)
+def _render_expired(request: PageRequest, error: NotAllowed) -> HttpResponse:
+    return render(request, "registration/expired.html", {"refusal": error}, status=HTTPStatus.GONE)

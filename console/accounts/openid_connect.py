@@ -57,12 +57,12 @@ class Adapter(OpenIDConnectOAuth2Adapter):  # type: ignore[misc]
         return request.build_absolute_uri(reverse("sso-callback"))
 
 
-def authorization_url(request: PageRequest, errand: dict[str, Any], *, fresh: bool) -> str:
+def build_authorization_url(request: PageRequest, intent: dict[str, Any], *, fresh: bool) -> str:
     """Return where the user authenticates. With `fresh`, an existing session at the provider doesn't count."""
     nonce = secrets.token_urlsafe()
     params = {"nonce": nonce} | ({"max_age": "0", "prompt": "login"} if fresh else {})
-    data = errand | {"nonce": nonce, "requested_at": timezone.now().isoformat()}
-    with _failures_explained():
+    data = intent | {"nonce": nonce, "requested_at": timezone.now().isoformat()}
+    with _explain_failures():
         return str(Provider(request).redirect(request, "login", data=data, auth_params=params)["Location"])
 
 
@@ -81,11 +81,13 @@ def redeem(request: PageRequest, state: dict[str, Any]) -> tuple[Identity, str]:
         raise NotAllowed("The sign-in was cancelled or refused at your identity provider.", "Try again.")
     provider = Provider(request)
     adapter, app = provider.get_oauth2_adapter(request), provider.app
-    with _failures_explained():
+    with _explain_failures():
         client = adapter.get_client(request, app)
         tokens = adapter.get_access_token_data(request, app, client, pkce_code_verifier=state["pkce_code_verifier"])
-        said = adapter.complete_login(request, app, adapter.parse_token(tokens), response=tokens).account.extra_data
-        claims, profile = said["id_token"], said["userinfo"]
+        extra_data = adapter.complete_login(
+            request, app, adapter.parse_token(tokens), response=tokens
+        ).account.extra_data
+        claims, profile = extra_data["id_token"], extra_data["userinfo"]
         expected = (settings.OIDC_ISSUER.rstrip("/"), state["data"]["nonce"], profile["sub"])
         if (claims["iss"].rstrip("/"), claims["nonce"], claims["sub"]) != expected:
             raise OAuth2Error("the ID token has another issuer, nonce or subject")
@@ -93,9 +95,9 @@ def redeem(request: PageRequest, state: dict[str, Any]) -> tuple[Identity, str]:
     return Identity(claims, datetime.fromisoformat(state["data"]["requested_at"])), tokens["id_token"]
 
 
-def sign_out_url(request: PageRequest, id_token: str) -> str:
+def build_sign_out_url(request: PageRequest, id_token: str) -> str:
     """Return where the user ends their session at the provider, or "" if it has no such page."""
-    with _failures_explained():
+    with _explain_failures():
         endpoint = Provider(request).get_oauth2_adapter(request).openid_config.get("end_session_endpoint")
     params = {
         "client_id": settings.OIDC_CLIENT_ID,
@@ -106,7 +108,7 @@ def sign_out_url(request: PageRequest, id_token: str) -> str:
 
 
 @contextmanager
-def _failures_explained() -> Iterator[None]:
+def _explain_failures() -> Iterator[None]:
     try:
         yield
     except (OAuth2Error, OSError, KeyError, ValueError, RedisError):

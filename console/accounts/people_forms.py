@@ -35,16 +35,18 @@ class TeamNamesField(forms.CharField):
 
 
 class AccessForm(forms.Form):
-    def __init__(self, *args: Any, **named: Any) -> None:
-        super().__init__(*args, **named)
+    def __init__(self, *args: Any, **kwargs: Any) -> None:
+        super().__init__(*args, **kwargs)
         roles = Group.objects.order_by("name").values_list("name", flat=True)
-        self.fields["roles"] = _checkboxes("Roles", [(each, ROLES.get(each) or str(capfirst(each))) for each in roles])
+        self.fields["roles"] = _build_checkboxes(
+            "Roles", [(role, ROLES.get(role) or str(capfirst(role))) for role in roles]
+        )
         teams = list(Team.objects.values_list("slug", "name")[: MAX_CHECKBOXES + 1])
         for name, label in (("teams", "Member of"), ("leads", "Lead of")):
             if len(teams) > MAX_CHECKBOXES:
                 self.fields[name] = TeamNamesField(label=label, required=False, help_text="Short names, with commas.")
             elif teams:
-                self.fields[name] = _checkboxes(label, teams)
+                self.fields[name] = _build_checkboxes(label, teams)
         self.fields["is_external"] = forms.BooleanField(
             label="External", required=False, help_text="Sees only the integrations of their own teams."
         )
@@ -56,14 +58,14 @@ class InvitationForm(AccessForm):
     username = forms.CharField(max_length=150, widget=forms.TextInput(attrs={"autocomplete": "off"}))
 
 
-def access_in(given: dict[str, Any]) -> Access:
-    roles, teams, leads = (frozenset(given.get(name, ())) for name in ("roles", "teams", "leads"))
-    return Access(roles, teams, leads, given["is_external"])
+def parse_access(cleaned: dict[str, Any]) -> Access:
+    roles, teams, leads = (frozenset(cleaned.get(name, ())) for name in ("roles", "teams", "leads"))
+    return Access(roles, teams, leads, cleaned["is_external"])
 
 
-def initial(access: Access) -> dict[str, Any]:
+def build_initial(access: Access) -> dict[str, Any]:
     return {"roles": sorted(access.roles), **access.to_event_data()}
 
 
-def _checkboxes(label: str, choices: list[tuple[str, str]]) -> forms.Field:
+def _build_checkboxes(label: str, choices: list[tuple[str, str]]) -> forms.Field:
     return forms.MultipleChoiceField(label=label, choices=choices, required=False, widget=forms.CheckboxSelectMultiple)

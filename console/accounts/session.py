@@ -35,19 +35,19 @@ def begin(request: PageRequest, person: Person, method: str) -> None:
     sessions.record_sign_in(by=person, session_key=request.session.session_key, method=method, user_agent=user_agent)
 
 
-def next_page(request: PageRequest, *, default: str = "home") -> str:
+def get_next_page(request: PageRequest, *, default: str = "home") -> str:
     """Return the address in the parameter `next`, if it belongs to this site."""
-    wanted = request.POST.get("next") or request.GET.get("next", "")
-    is_ours = url_has_allowed_host_and_scheme(wanted, {request.get_host()}, require_https=request.is_secure())
-    return wanted if is_ours else reverse(default)
+    requested_url = request.POST.get("next") or request.GET.get("next", "")
+    is_ours = url_has_allowed_host_and_scheme(requested_url, {request.get_host()}, require_https=request.is_secure())
+    return requested_url if is_ours else reverse(default)
 
 
-def site(request: PageRequest) -> str:
+def get_origin(request: PageRequest) -> str:
     """Return the origin at which the browser has opened the registry."""
     return f"{request.scheme}://{request.get_host()}"
 
 
-def asked_to_sign_in(view: Callable[..., HttpResponseBase]) -> Callable[..., HttpResponseBase]:
+def require_sign_in(view: Callable[..., HttpResponseBase]) -> Callable[..., HttpResponseBase]:
     """Show the view to signed-in users. Redirect others to the sign-in page, and answer scripts with a 401.
 
     After signing in, a user who had sent a form returns to the page with that form.
@@ -55,17 +55,17 @@ def asked_to_sign_in(view: Callable[..., HttpResponseBase]) -> Callable[..., Htt
     protected = login_required(view)
 
     @functools.wraps(view)
-    def asked(request: PageRequest, *args: Any, **named: Any) -> HttpResponseBase:
+    def wrapper(request: PageRequest, *args: Any, **kwargs: Any) -> HttpResponseBase:
         if request.htmx and not request.user.is_authenticated:
             return HttpResponse("Sign in first.", status=HTTPStatus.UNAUTHORIZED, content_type="text/plain")
         if request.method not in ("GET", "HEAD") and not request.user.is_authenticated:
-            return redirect_to_login(page_of_form(request))
-        return protected(request, *args, **named)
+            return redirect_to_login(get_form_page(request))
+        return protected(request, *args, **kwargs)
 
-    return asked
+    return wrapper
 
 
-def page_of_form(request: PageRequest) -> str:
+def get_form_page(request: PageRequest) -> str:
     """Return the address of the page that a form was sent from, or the home page if the browser does not send it."""
     sent_from = request.headers.get("Referer", "")
     is_ours = url_has_allowed_host_and_scheme(sent_from, {request.get_host()}, require_https=request.is_secure())
@@ -74,23 +74,28 @@ def page_of_form(request: PageRequest) -> str:
     return urlsplit(sent_from)._replace(scheme="", netloc="", fragment="").geturl() or reverse("home")
 
 
-def form_refused(request: PageRequest, reason: str = "") -> HttpResponse:
+def handle_csrf_failure(request: PageRequest, reason: str = "") -> HttpResponse:
     """Answer a form without a valid CSRF token. If the session has ended, ask the user to sign in and return to the
     page.
     """
     if request.user.is_authenticated or request.path == reverse("sign-in"):
         return csrf_failure(request, reason)
-    return redirect_to_login(page_of_form(request))
+    return redirect_to_login(get_form_page(request))
 
 
 @require_POST
 def theme(request: PageRequest) -> HttpResponse:
     """Store the chosen theme in a cookie, so that the server can render pages in that theme from the start."""
-    response = HttpResponseRedirect(next_page(request))
-    chosen = request.POST.get("theme", "")
-    if chosen in {"light", "dark"}:
+    response = HttpResponseRedirect(get_next_page(request))
+    theme_name = request.POST.get("theme", "")
+    if theme_name in {"light", "dark"}:
         response.set_cookie(
-            "theme", chosen, max_age=YEAR_SECONDS, samesite="Lax", httponly=True, secure=settings.SESSION_COOKIE_SECURE
+            "theme",
+            theme_name,
+            max_age=YEAR_SECONDS,
+            samesite="Lax",
+            httponly=True,
+            secure=settings.SESSION_COOKIE_SECURE,
         )
     else:
         response.delete_cookie("theme", samesite="Lax")

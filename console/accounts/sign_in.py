@@ -13,7 +13,7 @@ from django.http import HttpResponse, HttpResponseRedirect
 from django.shortcuts import redirect
 
 from console.accounts import form_pages, session
-from console.accounts.form_pages import Given
+from console.accounts.form_pages import FormData
 from console.accounts.sign_in_forms import CodeForm, NewPasswordForm, PasskeyForm, SignInForm
 from console.requests import PageRequest
 from registry.errors import NotAllowed
@@ -25,74 +25,76 @@ MAX_PENDING_SECONDS = 10 * 60
 
 
 def sign_in(request: PageRequest) -> HttpResponse:
-    next_page = session.next_page(request)
+    next_page = session.get_next_page(request)
     if request.user.is_authenticated:
         return HttpResponseRedirect(next_page)
 
-    def submit(given: Given) -> HttpResponse:
-        with _blocks_counted():
-            person = passwords.authenticate(given["username"], given["password"])
+    def submit(cleaned: FormData) -> HttpResponse:
+        with _count_blocked_attempts():
+            person = passwords.authenticate(cleaned["username"], cleaned["password"])
         if second_factors.has_any(person):
             return _continue_at("sign-in-code", request, person, SignIn.Method.SECOND_FACTOR, next_page)
         return _finish(request, person, SignIn.Method.PASSWORD, next_page)
 
     template = "registration/sign_in.html"
-    return form_pages.answer(
-        request, template, SignInForm, submit, lambda: {"next": next_page}, refused_status=HTTPStatus.OK
+    return form_pages.handle(
+        request, template, SignInForm, submit, lambda: {"next": next_page}, error_status=HTTPStatus.OK
     )
 
 
 def code(request: PageRequest) -> HttpResponse:
-    person = _waiting_at("sign-in-code", request)
+    person = _get_pending_person("sign-in-code", request)
     if person is None:
         return redirect("sign-in")
     next_page = request.session[PENDING]["next"]
 
-    def submit(given: Given) -> HttpResponse:
-        with _blocks_counted():
-            second_factors.check_code(person, given["code"])
+    def submit(cleaned: FormData) -> HttpResponse:
+        with _count_blocked_attempts():
+            second_factors.check_code(person, cleaned["code"])
         return _finish(request, person, SignIn.Method.SECOND_FACTOR, next_page)
 
-    def context() -> Given:
+    def build_context() -> FormData:
         return {"next": next_page, "has_passkey": Passkey.objects.filter(person=person).exists()}
 
-    return form_pages.answer(request, "registration/code.html", CodeForm, submit, context)
+    return form_pages.handle(request, "registration/code.html", CodeForm, submit, build_context)
 
 
 def passkey(request: PageRequest) -> HttpResponse:
-    site = session.site(request)
+    site = session.get_origin(request)
 
-    def submit(given: Given) -> HttpResponse:
-        with _blocks_counted():
-            person = passkeys.authenticate(site, request.session.pop(CHALLENGE, {}), given["answer"])
-        return _finish(request, person, SignIn.Method.PASSKEY, session.next_page(request))
+    def submit(cleaned: FormData) -> HttpResponse:
+        with _count_blocked_attempts():
+            person = passkeys.authenticate(site, request.session.pop(CHALLENGE, {}), cleaned["answer"])
+        return _finish(request, person, SignIn.Method.PASSKEY, session.get_next_page(request))
 
-    def context() -> Given:
+    def build_context() -> FormData:
         options, request.session[CHALLENGE] = passkeys.start_authentication(site)
         return {"passkey_options": json.dumps(options)}
 
-    return form_pages.answer(request, "registration/passkey.html", PasskeyForm, submit, context)
+    return form_pages.handle(request, "registration/passkey.html", PasskeyForm, submit, build_context)
 
 
 def new_password(request: PageRequest) -> HttpResponse:
     """Replace a password that someone else has set."""
-    person = _waiting_at("sign-in-new-password", request)
+    person = _get_pending_person("sign-in-new-password", request)
     if person is None:
         return redirect("sign-in")
     pending = request.session[PENDING]
 
-    def submit(given: Given) -> HttpResponse:
-        return _finish(request, passwords.change(given["new_password"], by=person), pending["method"], pending["next"])
+    def submit(cleaned: FormData) -> HttpResponse:
+        return _finish(
+            request, passwords.change(cleaned["new_password"], by=person), pending["method"], pending["next"]
+        )
 
-    shown = {"person": person, "is_required": True}
-    return form_pages.answer(request, "registration/new_password.html", NewPasswordForm, submit, lambda: shown)
+    context = {"person": person, "is_required": True}
+    return form_pages.handle(request, "registration/new_password.html", NewPasswordForm, submit, lambda: context)
 
 
 def admin_sign_in(request: PageRequest) -> HttpResponse:
     """Replace the sign-in page of Django's admin, which has neither second factors nor limits."""
     if request.user.is_authenticated and not request.user.is_staff:
         raise NotAllowed("Only staff can open the administration.", "Ask an administrator.")
-    return redirect_to_login(session.next_page(request, default="admin:index"))
+    return redirect_to_login(session.get_next_page(request, default="admin:index"))
 
 
 def _finish(request: PageRequest, person: Person, method: str, next_page: str) -> HttpResponse:
@@ -115,7 +117,7 @@ def _continue_at(step: str, request: PageRequest, person: Person, method: str, n
     return redirect(step)
 
 
-def _waiting_at(step: str, request: PageRequest) -> Person | None:
+def _get_pending_person(step: str, request: PageRequest) -> Person | None:
     """Return the user who has passed the steps before this one, unless their password has changed since."""
     pending = request.session.get(PENDING)
     if not pending or pending["step"] != step or pending["expires_at"] < time.time():
@@ -125,7 +127,7 @@ def _waiting_at(step: str, request: PageRequest) -> Person | None:
 
 
 @contextmanager
-def _blocks_counted() -> Iterator[None]:
+def _count_blocked_attempts() -> Iterator[None]:
     """Blocked attempts are only counted in the metric, so that they can't fill the audit log."""
     try:
         yield

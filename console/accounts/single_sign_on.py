@@ -13,7 +13,7 @@ from django.views.decorators.cache import never_cache
 from django.views.decorators.http import require_GET, require_POST
 
 from console.accounts import session
-from console.people import signed_in
+from console.people import get_user
 from console.requests import PageRequest
 from registry.errors import DomainError, NotAllowed
 from registry.models import Person, SignIn
@@ -35,28 +35,28 @@ class Confirmation:
 @require_GET
 def start(request: PageRequest) -> HttpResponse:
     try:
-        return HttpResponseRedirect(_provider_url(request, {"next": session.next_page(request)}, fresh=False))
-    except NotAllowed as refused:
-        return _refused(request, refused, reverse("sign-in"))
+        return HttpResponseRedirect(_build_provider_url(request, {"next": session.get_next_page(request)}, fresh=False))
+    except NotAllowed as error:
+        return _redirect_with_error(request, error, reverse("sign-in"))
 
 
 def connect(request: PageRequest, *, invitation: str = "") -> HttpResponse:
     """Connect the invited account, or else that of the signed-in user, to whoever authenticates now."""
-    errand = {"invitation": invitation} if invitation else {"connect": True, "next": reverse("security")}
-    return _leave(request, _provider_url(request, errand, fresh=True))
+    intent = {"invitation": invitation} if invitation else {"connect": True, "next": reverse("security")}
+    return _leave(request, _build_provider_url(request, intent, fresh=True))
 
 
 def confirm(request: PageRequest, form: dict[str, str]) -> HttpResponse:
     """Have the user authenticate again, and return to this address, where `take_confirmation` has the result."""
-    return _leave(request, _provider_url(request, {"form": form, "next": request.path}, fresh=True))
+    return _leave(request, _build_provider_url(request, {"form": form, "next": request.path}, fresh=True))
 
 
 def take_confirmation(request: PageRequest) -> Confirmation | None:
     """Return the confirmation for this address. Each is used once."""
     if request.method != "GET" or request.session.get(CONFIRMATION, {}).get("next") != request.path:
         return None
-    kept = request.session.pop(CONFIRMATION)
-    return Confirmation(kept["form"], Identity(kept["claims"], datetime.fromisoformat(kept["requested_at"])))
+    stored = request.session.pop(CONFIRMATION)
+    return Confirmation(stored["form"], Identity(stored["claims"], datetime.fromisoformat(stored["requested_at"])))
 
 
 @never_cache
@@ -65,20 +65,20 @@ def callback(request: PageRequest) -> HttpResponse:
     _require_provider()
     from console.accounts import openid_connect
 
-    back = reverse("home")
+    return_url = reverse("home")
     try:
         state = openid_connect.take_state(request)
-        errand = state["data"]
-        back = errand.get("next", back)
+        intent = state["data"]
+        return_url = intent.get("next", return_url)
         identity, id_token = openid_connect.redeem(request, state)
-        if "form" in errand:
-            request.session[CONFIRMATION] = errand | {"claims": identity.claims}
+        if "form" in intent:
+            request.session[CONFIRMATION] = intent | {"claims": identity.claims}
         else:
-            session.begin(request, _person(request, errand, identity), SignIn.Method.SSO)
+            session.begin(request, _resolve_person(request, intent, identity), SignIn.Method.SSO)
             request.session[ID_TOKEN] = id_token
-    except DomainError as refused:
-        return _refused(request, refused, back)
-    return HttpResponseRedirect(back)
+    except DomainError as error:
+        return _redirect_with_error(request, error, return_url)
+    return HttpResponseRedirect(return_url)
 
 
 @never_cache
@@ -91,18 +91,18 @@ def sign_out(request: PageRequest) -> HttpResponse:
         from console.accounts import openid_connect
 
         try:
-            if url := openid_connect.sign_out_url(request, id_token):
+            if url := openid_connect.build_sign_out_url(request, id_token):
                 return _leave(request, url)
         except NotAllowed:
             messages.warning(request, "You are signed out here, but your identity provider could not be reached.")
-    return HttpResponseRedirect(session.next_page(request, default="sign-in"))
+    return HttpResponseRedirect(session.get_next_page(request, default="sign-in"))
 
 
-def _person(request: PageRequest, errand: dict[str, Any], identity: Identity) -> Person:
-    if "invitation" in errand:
-        return single_sign_on.accept_invitation(errand["invitation"], identity)
-    if "connect" in errand and request.user.is_authenticated:
-        return single_sign_on.connect(identity, by=signed_in(request))
+def _resolve_person(request: PageRequest, intent: dict[str, Any], identity: Identity) -> Person:
+    if "invitation" in intent:
+        return single_sign_on.accept_invitation(intent["invitation"], identity)
+    if "connect" in intent and request.user.is_authenticated:
+        return single_sign_on.connect(identity, by=get_user(request))
     try:
         return single_sign_on.authenticate(identity)
     except NotAllowed:
@@ -110,11 +110,11 @@ def _person(request: PageRequest, errand: dict[str, Any], identity: Identity) ->
         raise
 
 
-def _provider_url(request: PageRequest, errand: dict[str, Any], *, fresh: bool) -> str:
+def _build_provider_url(request: PageRequest, intent: dict[str, Any], *, fresh: bool) -> str:
     _require_provider()
     from console.accounts import openid_connect
 
-    return openid_connect.authorization_url(request, errand, fresh=fresh)
+    return openid_connect.build_authorization_url(request, intent, fresh=fresh)
 
 
 def _require_provider() -> None:
@@ -130,6 +130,6 @@ def _leave(request: PageRequest, url: str) -> HttpResponse:
     return response
 
 
-def _refused(request: PageRequest, refused: DomainError, back: str) -> HttpResponse:
-    messages.error(request, f"{refused.message} {refused.fix}")
-    return HttpResponseRedirect(back)
+def _redirect_with_error(request: PageRequest, error: DomainError, return_url: str) -> HttpResponse:
+    messages.error(request, f"{error.message} {error.fix}")
+    return HttpResponseRedirect(return_url)

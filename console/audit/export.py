@@ -5,39 +5,39 @@ from datetime import UTC, datetime
 from django.http.response import HttpResponseBase
 
 from console.audit import log_filters
-from console.people import signed_in
+from console.people import get_user
 from console.requests import PageRequest
-from console.sheets import Row, writer_of
+from console.sheets import Row, make_writer
 from registry import permissions, streaming
 from registry.models import Event
 
 
 def audit_log(request: PageRequest, format: str) -> HttpResponseBase:  # noqa: A002 - the address's own word
     """Export all events found as CSV or JSON, newest first, each with its hash in the chain."""
-    permissions.require_log_reader(signed_in(request))
-    write = writer_of(request, format, "the audit log")
-    rows = log_filters.events(log_filters.asked(request.GET)).select_related("actor")
-    return write("trail", map(_event, streaming.iterate(rows)))
+    permissions.require_log_reader(get_user(request))
+    write = make_writer(request, format, "the audit log")
+    rows = log_filters.select_events(log_filters.parse(request.GET)).select_related("actor")
+    return write("trail", map(_build_row, streaming.iterate(rows)))
 
 
-def _for_spreadsheets(at: datetime) -> str:
+def _format_for_spreadsheets(at: datetime) -> str:
     """Format a time for spreadsheet programs, in UTC and to the second."""
     return f"{at.astimezone(UTC):%Y-%m-%d %H:%M:%S}"
 
 
-def _event(row: Event) -> Row:
+def _build_row(event: Event) -> Row:
     return {
-        "at": row.at.isoformat(timespec="microseconds"),
-        "actor": row.actor.username if row.actor else "",
-        "actor_name": row.actor_name,
-        "kind": row.kind,
-        "subject": row.subject,
-        "chain": row.chain,
-        "sequence": row.sequence,
-        "origin_ip": row.origin_ip,
-        "request_id": row.request_id,
-        "data": row.data,
-        "previous_hash": row.previous_hash,
-        "hash": row.hash,
-        "at_utc": _for_spreadsheets(row.at),
+        "at": event.at.isoformat(timespec="microseconds"),
+        "actor": event.actor.username if event.actor else "",
+        "actor_name": event.actor_name,
+        "kind": event.kind,
+        "subject": event.subject,
+        "chain": event.chain,
+        "sequence": event.sequence,
+        "origin_ip": event.origin_ip,
+        "request_id": event.request_id,
+        "data": event.data,
+        "previous_hash": event.previous_hash,
+        "hash": event.hash,
+        "at_utc": _format_for_spreadsheets(event.at),
     }

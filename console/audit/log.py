@@ -4,7 +4,7 @@ from django.http import HttpResponse
 from django.shortcuts import render
 
 from console.audit import log_filters
-from console.people import signed_in
+from console.people import get_user
 from console.requests import PageRequest
 from registry import permissions
 from registry.models import Integration, Person, paginate
@@ -14,24 +14,24 @@ MAX_NAMES = 200
 
 
 def audit_log(request: PageRequest) -> HttpResponse:
-    permissions.require_log_reader(signed_in(request))
-    asked = log_filters.asked(request.GET)
-    each = "each" in request.GET or bool(asked["request"])
-    found = log_filters.events(asked)
+    permissions.require_log_reader(get_user(request))
+    filters = log_filters.parse(request.GET)
+    is_unfolded = "each" in request.GET or bool(filters["request"])
+    matching_events = log_filters.select_events(filters)
     cursor = request.GET.get("cursor", "").replace("\x00", "")
-    page = paginate(found if each else found.collapse_saves(), order="-id", cursor=cursor)
-    chains = log_filters.chains(asked["chain"]) if asked["chain"] else []
+    page = paginate(matching_events if is_unfolded else matching_events.collapse_saves(), order="-id", cursor=cursor)
+    chains = log_filters.find_chains(filters["chain"]) if filters["chain"] else []
     context = {
-        "asked": asked,
-        "first_day": asked["from"],
-        "last_day": asked["to"],
+        "asked": filters,
+        "first_day": filters["from"],
+        "last_day": filters["to"],
         "kinds": event_names.LABELS,
         "people": Person.objects.order_by("first_name", "last_name", "username")[:MAX_NAMES],
         "integrations": Integration.objects.order_by("name").values_list("name", flat=True)[:MAX_NAMES],
-        "each": each,
+        "each": is_unfolded,
         "page": page,
         "chain": chains[0] if len(chains) == 1 else "",
         "verdict": events.verify(chain=chains[0]) if len(chains) == 1 else None,
-        "is_filtered": any(asked.values()),
+        "is_filtered": any(filters.values()),
     }
     return render(request, "console/audit/log.html", context)

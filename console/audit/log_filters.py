@@ -16,37 +16,37 @@ MAX_MATCHES = 200
 """The most integrations that a name may match. With more, the name is too short to search by."""
 
 
-def asked(query: QueryDict) -> dict[str, str]:
+def parse(query: QueryDict) -> dict[str, str]:
     """Return the filters as they were typed."""
     return {name: query.get(name, "").replace("\x00", "").strip()[:MAX_LENGTH] for name in FILTERS}
 
 
-def events(given: dict[str, str]) -> EventQuerySet:
+def select_events(filters: dict[str, str]) -> EventQuerySet:
     """Return the matching events, newest first."""
-    found = Event.objects.listing(subject=given["subject"], request=given["request"])
-    if given["chain"]:
-        found = found.filter(chain__in=chains(given["chain"]))
-    if given["kind"]:
-        found = found.filter(_of_kind(given["kind"]))
-    if given["actor"]:
-        found = found.filter(actor__in=_people(given["actor"]))
-    if first := day(given["from"]):
-        found = found.filter(at__gte=_midnight(first))
-    if last := day(given["to"]):
-        end = _midnight(last) + timedelta(days=1)
-        found = found.filter(at__lt=end, pk__lte=_last_key_before(end))
-    return found
+    events = Event.objects.listing(subject=filters["subject"], request=filters["request"])
+    if filters["chain"]:
+        events = events.filter(chain__in=find_chains(filters["chain"]))
+    if filters["kind"]:
+        events = events.filter(_match_kind(filters["kind"]))
+    if filters["actor"]:
+        events = events.filter(actor__in=_find_people(filters["actor"]))
+    if first := parse_day(filters["from"]):
+        events = events.filter(at__gte=_to_midnight(first))
+    if last := parse_day(filters["to"]):
+        end = _to_midnight(last) + timedelta(days=1)
+        events = events.filter(at__lt=end, pk__lte=_find_last_key_before(end))
+    return events
 
 
-def chains(text: str) -> list[str]:
+def find_chains(text: str) -> list[str]:
     """Return the chain with exactly this name, or else the chains of integrations whose name contains the text."""
     if Event.objects.filter(chain=text).exists():
         return [text]
-    named = Integration.objects.filter(name__icontains=text).order_by("name", "id")
-    return list(named.values_list("slug", flat=True)[:MAX_MATCHES])
+    integrations = Integration.objects.filter(name__icontains=text).order_by("name", "id")
+    return list(integrations.values_list("slug", flat=True)[:MAX_MATCHES])
 
 
-def day(text: str) -> date | None:
+def parse_day(text: str) -> date | None:
     """Parse a date as browsers send it; return None for anything else."""
     try:
         return date.fromisoformat(text)
@@ -54,7 +54,7 @@ def day(text: str) -> date | None:
         return None
 
 
-def _last_key_before(end: datetime) -> Coalesce:
+def _find_last_key_before(end: datetime) -> Coalesce:
     """Return an upper bound for the primary keys of events before `end`.
 
     With this bound, the newest events of an old day are found without reading later ones. Keys increase with time,
@@ -64,21 +64,23 @@ def _last_key_before(end: datetime) -> Coalesce:
     return Coalesce(Subquery(later), Value(2**63 - 1), output_field=BigIntegerField())
 
 
-def _midnight(of: date) -> datetime:
+def _to_midnight(day: date) -> datetime:
     # `date.max` has no next day.
-    return datetime.combine(min(of, date(9999, 12, 30)), time(), UTC)
+    return datetime.combine(min(day, date(9999, 12, 30)), time(), UTC)
 
 
-def _of_kind(text: str) -> Q:
+def _match_kind(text: str) -> Q:
     """Match a kind of event by the beginning of its technical name, or else by text in its description."""
-    words = text.lower()
-    said = [kind for kind, told in event_names.LABELS.items() if words in kind or words in told.lower()]
+    needle = text.lower()
+    kinds = [
+        kind for kind, description in event_names.LABELS.items() if needle in kind or needle in description.lower()
+    ]
     is_beginning = any(kind.startswith(text) for kind in event_names.LABELS)
-    return Q(kind__startswith=text) if is_beginning or not said else Q(kind__in=said)
+    return Q(kind__startswith=text) if is_beginning or not kinds else Q(kind__in=kinds)
 
 
-def _people(text: str) -> list[int]:
-    named = Person.objects.annotate(full=Concat("first_name", Value(" "), "last_name"))
-    exact = named.filter(Q(username__iexact=text) | Q(full__iexact=text))
-    found = exact if exact.exists() else named.filter(full__icontains=text)
-    return list(found.values_list("pk", flat=True)[:MAX_MATCHES])
+def _find_people(text: str) -> list[int]:
+    people = Person.objects.annotate(full=Concat("first_name", Value(" "), "last_name"))
+    exact = people.filter(Q(username__iexact=text) | Q(full__iexact=text))
+    matches = exact if exact.exists() else people.filter(full__icontains=text)
+    return list(matches.values_list("pk", flat=True)[:MAX_MATCHES])

@@ -8,7 +8,7 @@ from registry.record import DesignRecord
 MAX_CHOICES = 500
 Names = list[tuple[str, str]]
 
-_FROM_CATALOGUE: dict[str, Callable[[], Iterable[tuple[str, str]]]] = {
+_FROM_CATALOG: dict[str, Callable[[], Iterable[tuple[str, str]]]] = {
     "systems": lambda: System.objects.order_by("name").values_list("slug", "name"),
     "teams": lambda: Team.objects.order_by("name").values_list("slug", "name"),
     "environments": lambda: Environment.objects.values_list("slug", "name"),
@@ -16,10 +16,10 @@ _FROM_CATALOGUE: dict[str, Callable[[], Iterable[tuple[str, str]]]] = {
 }
 
 
-def of(kinds: Iterable[str], record: DesignRecord) -> dict[str, Names]:
+def list_by_kind(kinds: Iterable[str], record: DesignRecord) -> dict[str, Names]:
     """Return the names of each kind, both as stored and as displayed."""
-    topics = [(each.name, each.name) for each in record.topics if each.name]
+    topics = [(topic.name, topic.name) for topic in record.topics if topic.name]
     return {
-        kind: topics if kind == "topics" else list(_FROM_CATALOGUE[kind]()[:MAX_CHOICES])  # type: ignore[index]
+        kind: topics if kind == "topics" else list(_FROM_CATALOG[kind]()[:MAX_CHOICES])  # type: ignore[index]
         for kind in sorted(kinds)
     }

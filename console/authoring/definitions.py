@@ -12,7 +12,7 @@ MAX_ROWS = 1_200
 
 
 @dataclass(frozen=True, slots=True)
-class Named:
+class TypeLink:
     """A type's name, and the anchor of its table if the type is declared in this source."""
 
     text: str
@@ -24,8 +24,8 @@ class Call:
     """One rpc."""
 
     method: proto.Method
-    takes: Named
-    returns: Named
+    takes: TypeLink
+    returns: TypeLink
 
 
 @dataclass(frozen=True, slots=True)
@@ -34,7 +34,7 @@ class Row:
 
     number: int
     name: str
-    type: Named
+    type: TypeLink
     before: str = ""
     after: str = ""
     doc: str = ""
@@ -42,7 +42,7 @@ class Row:
 
 
 @dataclass(frozen=True, slots=True)
-class Group:
+class TypeTable:
     """A message or an enum with its rows."""
 
     name: str
@@ -53,76 +53,76 @@ class Group:
 
 
 @dataclass(frozen=True, slots=True)
-class Source:
+class ProtoTables:
     """A .proto source as it is shown on a page."""
 
     services: tuple[tuple[proto.Service, tuple[Call, ...]], ...]
-    groups: tuple[Group, ...]
+    groups: tuple[TypeTable, ...]
     is_cut: bool
 
     @property
     def explains_fields(self) -> bool:
         """Whether any field has more information than its type."""
-        return any(row.doc or row.note for each in self.groups for row in each.rows)
+        return any(row.doc or row.note for group in self.groups for row in group.rows)
 
 
-def source(text: str, prefix: str) -> Source | None:
+def build_tables(text: str, prefix: str) -> ProtoTables | None:
     """Return the tables of a source, or None if it cannot be parsed. Anchors start with `prefix`."""
     file = proto.read(text).file
-    return _Showing(file, prefix).source() if file is not None else None
+    return _TableBuilder(file, prefix).source() if file is not None else None
 
 
-class _Showing:
+class _TableBuilder:
     def __init__(self, file: proto.ProtoFile, prefix: str) -> None:
         self.file = file
         self.prefix = prefix
         self.symbols = Symbols(file)
 
-    def source(self) -> Source:
-        services = tuple((each, tuple(self.calls(each))) for each in self.file.services)
-        kept: list[Group] = []
-        left = MAX_ROWS
+    def source(self) -> ProtoTables:
+        services = tuple((service, tuple(self.calls(service))) for service in self.file.services)
+        tables: list[TypeTable] = []
+        rows_left = MAX_ROWS
         for group in self.groups():
-            left -= len(group.rows) + 1
-            if left < 0:
-                return Source(services, tuple(kept), is_cut=True)
-            kept.append(group)
-        return Source(services, tuple(kept), is_cut=False)
+            rows_left -= len(group.rows) + 1
+            if rows_left < 0:
+                return ProtoTables(services, tuple(tables), is_cut=True)
+            tables.append(group)
+        return ProtoTables(services, tuple(tables), is_cut=False)
 
     def calls(self, service: proto.Service) -> Iterator[Call]:
-        for each in service.methods:
-            scope = self.symbols.qualify(f"{service.name}.{each.name}")
-            yield Call(each, self.named(each.request, scope), self.named(each.response, scope))
+        for method in service.methods:
+            scope = self.symbols.qualify(f"{service.name}.{method.name}")
+            yield Call(method, self.link_type(method.request, scope), self.link_type(method.response, scope))
 
-    def groups(self) -> Iterator[Group]:
+    def groups(self) -> Iterator[TypeTable]:
         for message in self.file.walk():
             yield self.message(message)
         for enum in self.file.iter_enums():
-            yield self.enum(enum)
+            yield self.build_enum(enum)
 
-    def message(self, message: Message) -> Group:
-        return Group(message.name, self.anchor(message.name), message.doc, tuple(self.fields(message)))
+    def message(self, message: Message) -> TypeTable:
+        return TypeTable(message.name, self.anchor(message.name), message.doc, tuple(self.fields(message)))
 
     def fields(self, message: Message) -> Iterator[Row]:
-        for each in message.fields:
-            type_ = self.named(each.type, self.symbols.qualify(f"{message.name}.{each.name}"))
-            before, after = (f"map<{each.key}, ", ">") if each.label == "map" else ("", "")
-            if each.label in ("repeated", "optional", "required"):
-                before = f"{each.label} "
-            notes = [f"one of {each.oneof}"] if each.oneof else []
-            notes += ["deprecated"] if each.is_deprecated else []
-            yield Row(each.number, each.name, type_, before, after, each.doc, ", ".join(notes))
+        for field in message.fields:
+            type_ = self.link_type(field.type, self.symbols.qualify(f"{message.name}.{field.name}"))
+            prefix, suffix = (f"map<{field.key}, ", ">") if field.label == "map" else ("", "")
+            if field.label in ("repeated", "optional", "required"):
+                prefix = f"{field.label} "
+            notes = [f"one of {field.oneof}"] if field.oneof else []
+            notes += ["deprecated"] if field.is_deprecated else []
+            yield Row(field.number, field.name, type_, prefix, suffix, field.doc, ", ".join(notes))
 
-    def enum(self, enum: Enum) -> Group:
-        rows = tuple(Row(each.number, each.name, Named(""), doc=each.doc) for each in enum.values)
-        return Group(enum.name, self.anchor(enum.name), enum.doc, rows, is_enum=True)
+    def build_enum(self, enum: Enum) -> TypeTable:
+        rows = tuple(Row(member.number, member.name, TypeLink(""), doc=member.doc) for member in enum.values)
+        return TypeTable(enum.name, self.anchor(enum.name), enum.doc, rows, is_enum=True)
 
-    def named(self, name: str, scope: str) -> Named:
-        found = self.symbols.find(name, scope, types_only=True)
-        if found is None or found.node is None or not found.is_type:
-            return Named(name)
-        own = found.name.removeprefix(f"{self.file.package}." if self.file.package else "")
-        return Named(name, self.anchor(own))
+    def link_type(self, name: str, scope: str) -> TypeLink:
+        symbol = self.symbols.find(name, scope, types_only=True)
+        if symbol is None or symbol.node is None or not symbol.is_type:
+            return TypeLink(name)
+        local_name = symbol.name.removeprefix(f"{self.file.package}." if self.file.package else "")
+        return TypeLink(name, self.anchor(local_name))
 
     def anchor(self, name: str) -> str:
         return f"{self.prefix}-{name.replace('.', '-')}"

@@ -10,8 +10,8 @@ from django.shortcuts import get_object_or_404, redirect, render
 from django.views.decorators.http import require_POST, require_safe
 
 from console import subject
-from console.comparison import compared
-from console.people import signed_in
+from console.comparison import build_comparison
+from console.people import get_user
 from console.requests import PageRequest
 from registry import importers
 from registry.errors import Conflict
@@ -27,47 +27,49 @@ PAGE_SIZE = 30
 @require_safe
 def overview(request: PageRequest, slug: str) -> HttpResponse:
     """List the descriptions and sources, and offer to submit a draft that they changed."""
-    context = _context(request, slug)
+    context = _build_context(request, slug)
     revision = context["revision"]
-    kept = list(Description.objects.for_revision(revision).select_related("saved_by"))
-    context["descriptions"] = [(each, importers.get_label(each.format)) for each in kept]
+    saved_descriptions = list(Description.objects.for_revision(revision).select_related("saved_by"))
+    context["descriptions"] = [
+        (description, importers.get_label(description.format)) for description in saved_descriptions
+    ]
     context["sources"] = context["integration"].followed_sources.select_related("followed_by")
-    changed = [each for each in kept if each.revision_id == revision.pk]
+    changed = [description for description in saved_descriptions if description.revision_id == revision.pk]
     if changed and revision.based_on_id and revision.approved_at is None:
-        context |= _change(revision, changed)
+        context |= _build_change_context(revision, changed)
     return render(request, "console/authoring/descriptions/overview.html", context)
 
 
-def _change(draft: Revision, changed: list[Description]) -> dict[str, Any]:
+def _build_change_context(draft: Revision, changed: list[Description]) -> dict[str, Any]:
     assert draft.based_on is not None
     return {
         "readiness": readiness.assess(draft),
-        "comparison": compared(draft.based_on.record, draft.record, limit=MAX_CHANGES),
-        "change_note": f"Updated from the API description of {', '.join(each.name for each in changed[:10])}.",
+        "comparison": build_comparison(draft.based_on.record, draft.record, limit=MAX_CHANGES),
+        "change_note": f"Updated from the API description of {', '.join(description.name for description in changed[:10])}.",
     }
 
 
 @require_safe
 def reference(request: PageRequest, slug: str, name: str) -> HttpResponse:
     """Show the entries of a description that contain all words of the search."""
-    context = _context(request, slug)
-    kept = get_object_or_404(Description.objects.for_revision(context["revision"]), name=name)
-    asked = {each: truncate(request.GET.get(each, ""), 500).strip() for each in ("q", "kind", "entry")}
-    found = kept.entries.filter(name=asked["entry"]) if asked["entry"] else kept.entries.all()
-    for word in asked["q"].casefold().split()[:MAX_WORDS]:
-        found = found.filter(words__contains=word)
-    kinds = list(found.values_list("kind").annotate(count=Count("id")).order_by("kind"))
-    found = found.filter(kind=asked["kind"]) if asked["kind"] else found
-    page = paginate(found.defer("words"), order="id", cursor=request.GET.get("cursor", ""), size=PAGE_SIZE)
-    context |= {"description": kept, "asked": asked, "kinds": kinds, "page": page}
+    context = _build_context(request, slug)
+    description = get_object_or_404(Description.objects.for_revision(context["revision"]), name=name)
+    filters = {key: truncate(request.GET.get(key, ""), 500).strip() for key in ("q", "kind", "entry")}
+    entries = description.entries.filter(name=filters["entry"]) if filters["entry"] else description.entries.all()
+    for word in filters["q"].casefold().split()[:MAX_WORDS]:
+        entries = entries.filter(words__contains=word)
+    kinds = list(entries.values_list("kind").annotate(count=Count("id")).order_by("kind"))
+    entries = entries.filter(kind=filters["kind"]) if filters["kind"] else entries
+    page = paginate(entries.defer("words"), order="id", cursor=request.GET.get("cursor", ""), size=PAGE_SIZE)
+    context |= {"description": description, "asked": filters, "kinds": kinds, "page": page}
     return render(request, "console/authoring/descriptions/reference.html", context)
 
 
 @require_safe
 def download(request: PageRequest, slug: str, name: str) -> FileResponse:
-    revision = subject.revision(subject.find(slug), request.GET.get("revision", ""))
-    kept = get_object_or_404(Description.objects.for_revision(revision), name=name)
-    file = descriptions.get_file(kept, request.GET.get("file", ""))
+    revision = subject.get_revision(subject.find(slug), request.GET.get("revision", ""))
+    description = get_object_or_404(Description.objects.for_revision(revision), name=name)
+    file = descriptions.get_file(description, request.GET.get("file", ""))
     if file is None:
         raise Http404("The description has no such file.")
     return FileResponse(
@@ -78,16 +80,16 @@ def download(request: PageRequest, slug: str, name: str) -> FileResponse:
 @require_POST
 def remove(request: PageRequest, slug: str, name: str) -> HttpResponse:
     try:
-        descriptions.remove(subject.revision(subject.find(slug), ""), name, by=signed_in(request))
-    except Conflict as refused:
-        messages.error(request, f"{refused.message} {refused.fix}")
+        descriptions.remove(subject.get_revision(subject.find(slug), ""), name, by=get_user(request))
+    except Conflict as error:
+        messages.error(request, f"{error.message} {error.fix}")
     else:
         messages.success(request, f"The description {name} was removed from the draft.")
     return redirect("descriptions", slug)
 
 
-def _context(request: PageRequest, slug: str) -> dict[str, Any]:
+def _build_context(request: PageRequest, slug: str) -> dict[str, Any]:
     integration = subject.find(slug)
-    revision = subject.revision(integration, request.GET.get("revision", ""))
+    revision = subject.get_revision(integration, request.GET.get("revision", ""))
     revision.integration = integration
-    return subject.head(integration, by=signed_in(request), tab="descriptions") | {"revision": revision}
+    return subject.build_head_context(integration, by=get_user(request), tab="descriptions") | {"revision": revision}

@@ -6,8 +6,8 @@ from django.shortcuts import render
 from django.utils.http import urlencode
 
 from console import subject
-from console.comparison import MAX_CHANGES, compared
-from console.people import signed_in
+from console.comparison import MAX_CHANGES, build_comparison
+from console.people import get_user
 from console.requests import PageRequest
 from registry.models import Version, to_version
 from registry.record import SECTIONS
@@ -20,20 +20,20 @@ YEAR_SECONDS = 31_536_000
 def difference(request: PageRequest, slug: str) -> HttpResponse:
     """Compare two versions of an integration. Each is a revision or the text of a review."""
     integration = subject.find(slug)
-    asked = request.GET
-    new = subject.version(integration, asked.get("to", ""))
-    old = subject.version(integration, asked["from"]) if asked.get("from") else _before(new)
-    view = _view(request)
-    comparison = compared(
+    params = request.GET
+    new = subject.get_version(integration, params.get("to", ""))
+    old = subject.get_version(integration, params["from"]) if params.get("from") else _get_base_version(new)
+    view = _get_layout(request)
+    comparison = build_comparison(
         old.record if old else None,
         new.record,
-        section=asked["section"] if asked.get("section") in SECTIONS else "",
-        only_breaking=asked.get("only") == "breaking",
-        page=int(asked["page"]) if asked.get("page", "").isdecimal() and len(asked["page"]) < 9 else 1,
-        apart=view == "side",
+        section=params["section"] if params.get("section") in SECTIONS else "",
+        only_breaking=params.get("only") == "breaking",
+        page=int(params["page"]) if params.get("page", "").isdecimal() and len(params["page"]) < 9 else 1,
+        side_by_side=view == "side",
     )
     sides = {"from": old.number, "to": new.number} if old else {"to": new.number}
-    context = subject.head(integration, by=signed_in(request), tab="history") | {
+    context = subject.build_head_context(integration, by=get_user(request), tab="history") | {
         "old": old,
         "new": new,
         "comparison": comparison,
@@ -42,21 +42,21 @@ def difference(request: PageRequest, slug: str) -> HttpResponse:
         "diff_url": f"?{urlencode(sides)}",
         "first": (comparison.page - 1) * MAX_CHANGES + 1,
     }
-    answer = render(request, "console/authoring/diff.html", context)
-    if asked.get("view") == view:
-        answer.set_cookie(
+    response = render(request, "console/authoring/diff.html", context)
+    if params.get("view") == view:
+        response.set_cookie(
             "diff", view, max_age=YEAR_SECONDS, samesite="Lax", httponly=True, secure=settings.SESSION_COOKIE_SECURE
         )
-    return answer
+    return response
 
 
-def _before(new: Version) -> Version | None:
+def _get_base_version(new: Version) -> Version | None:
     """Return the version to compare with by default: the one that `new` is based on."""
     base = new.revision.based_on
     return to_version(base) if base else None
 
 
-def _view(request: PageRequest) -> str:
+def _get_layout(request: PageRequest) -> str:
     """Return the layout given in the address, or else the one used last."""
-    wanted = request.GET.get("view", request.COOKIES.get("diff", ""))
-    return wanted if wanted in VIEWS else VIEWS[0]
+    requested = request.GET.get("view", request.COOKIES.get("diff", ""))
+    return requested if requested in VIEWS else VIEWS[0]

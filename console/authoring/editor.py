@@ -13,8 +13,8 @@ from django.views.decorators.http import require_http_methods
 
 from console import fields, subject
 from console.authoring import choices, presence, progress, saving
-from console.comparison import compared
-from console.people import signed_in
+from console.comparison import build_comparison
+from console.people import get_user
 from console.requests import PageRequest
 from registry import permissions
 from registry.errors import Conflict, DomainError
@@ -29,7 +29,7 @@ INCOMPLETE = "The form was incomplete and was not saved. This is the saved versi
 
 
 @dataclass(frozen=True, slots=True)
-class Sheet:
+class SectionState:
     """One section in the editor: the typed text, its parsed value, and the result of the last action."""
 
     request: PageRequest
@@ -38,44 +38,44 @@ class Sheet:
     section: str
     base: saving.Base
     text: fields.Text
-    reading: fields.Reading
+    parsed: fields.ParsedSection
     focus: str = ""
-    said: Mapping[str, fields.Said] = field(default_factory=dict)
+    said: Mapping[str, fields.ListMessage] = field(default_factory=dict)
     notice: str = ""
 
     @property
     def record(self) -> DesignRecord:
         """The whole record with this section as typed."""
-        return self.draft.record.model_copy(update={self.section: self.reading.value})
+        return self.draft.record.model_copy(update={self.section: self.parsed.value})
 
     @property
     def document(self) -> dict[str, Any]:
         """The section in the form in which it is saved."""
-        return without_absent({self.section: fields.without_blank_items(documents.dump(self.reading.value))})
+        return drop_empty_sections({self.section: fields.drop_blank_items(documents.dump(self.parsed.value))})
 
     @property
-    def work(self) -> saving.Work:
+    def work(self) -> saving.SaveRequest:
         """The input for `saving.save`."""
-        return saving.Work(self.draft, self.section, self.base, self.document, signed_in(self.request))
+        return saving.SaveRequest(self.draft, self.section, self.base, self.document, get_user(self.request))
 
     @property
-    def keepable(self) -> "Sheet":
+    def valid_part(self) -> "SectionState":
         """This sheet with invalid values replaced by the saved ones."""
         saved = getattr(documents.parse(self.base.document), self.section)
-        document = fields.as_saved(self.section, self.reading, saved)
-        value = getattr(documents.parse(without_absent(document)), self.section)
-        return replace(self, reading=fields.Reading(value))
+        document = fields.restore_invalid_values(self.section, self.parsed, saved)
+        value = getattr(documents.parse(drop_empty_sections(document)), self.section)
+        return replace(self, parsed=fields.ParsedSection(value))
 
     @property
-    def unkept(self) -> str:
+    def invalid_count_text(self) -> str:
         """The number of invalid values, in words."""
-        count = len(self.reading.problems)
+        count = len(self.parsed.problems)
         return "1 value" if count == 1 else f"{count} values"
 
     @property
     def is_unsaved(self) -> bool:
         """Whether the form has changes that are not saved."""
-        return bool(self.reading.problems) or self.document != self.base.document
+        return bool(self.parsed.problems) or self.document != self.base.document
 
 
 def edit_start(request: PageRequest, slug: str) -> HttpResponse:
@@ -89,167 +89,182 @@ def edit(request: PageRequest, slug: str, section: str) -> HttpResponse:
     """Show one section. A POST request saves it, checks it, or adds, moves or removes list items."""
     if section not in SECTIONS:
         raise Http404(section)
-    integration, draft = desk(request, slug)
+    integration, draft = load_draft(request, slug)
     if draft is None:
-        return no_draft(request, integration)
+        return render_no_draft(request, integration)
     if request.method == "POST":
-        return _posted(request, integration, draft, section)
-    return _page(_fresh(request, integration, draft, section, at=request.GET.get("at", "")))
+        return _handle_post(request, integration, draft, section)
+    return _render_page(_load_sheet(request, integration, draft, section, pointer=request.GET.get("at", "")))
 
 
-def desk(request: PageRequest, slug: str) -> tuple[Integration, Revision | None]:
+def load_draft(request: PageRequest, slug: str) -> tuple[Integration, Revision | None]:
     """Return the integration and the draft that this user may edit, or None if there is none."""
     integration = subject.find(slug)
     draft = integration.current
-    if draft is None or not permissions.may_edit(signed_in(request), integration):
+    if draft is None or not permissions.may_edit(get_user(request), integration):
         return integration, None
     draft.integration = integration
     # A POST request also gets a revision that is in review, so that text typed before the review began can be shown.
     return integration, draft if draft.may_change or request.method == "POST" else None
 
 
-def no_draft(request: PageRequest, integration: Integration, *, status: int = 200) -> HttpResponse:
+def render_no_draft(request: PageRequest, integration: Integration, *, status: int = 200) -> HttpResponse:
     """Explain why there is no draft to edit, and what to do about it."""
-    context = subject.head(integration, by=signed_in(request), tab="design") | {"revision": integration.current}
-    context["is_foreign"] = not context["may_edit"] and permissions.may_edit(signed_in(request))
+    context = subject.build_head_context(integration, by=get_user(request), tab="design") | {
+        "revision": integration.current
+    }
+    context["is_foreign"] = not context["may_edit"] and permissions.may_edit(get_user(request))
     return render(
         request, "console/authoring/edit_no_draft.html", context, status=status if context["may_edit"] else 403
     )
 
 
-def without_absent(document: dict[str, Any]) -> dict[str, Any]:
+def drop_empty_sections(document: dict[str, Any]) -> dict[str, Any]:
     """Return the document without empty sections, as it is saved."""
     return {section: value for section, value in document.items() if value not in ({}, [])}
 
 
-def _fresh(request: PageRequest, integration: Integration, draft: Revision, section: str, *, at: str = "") -> Sheet:
-    """Return the saved section, with the focus on the field at the pointer `at`."""
+def _load_sheet(
+    request: PageRequest, integration: Integration, draft: Revision, section: str, *, pointer: str = ""
+) -> SectionState:
+    """Return the saved section, with the focus on the field at the pointer `pointer`."""
     value = getattr(draft.record, section)
-    base = saving.Base.of(draft, section)
-    text = fields.as_text(section, value)
-    focus = fields.focus_at(section, value, at) if at else ""
-    return Sheet(request, integration, draft, section, base, text, fields.Reading(value), focus)
+    base = saving.Base.from_draft(draft, section)
+    text = fields.section_to_text(section, value)
+    focus = fields.find_focus(section, value, pointer) if pointer else ""
+    return SectionState(request, integration, draft, section, base, text, fields.ParsedSection(value), focus)
 
 
-def posted_sheet(request: PageRequest, integration: Integration, draft: Revision, section: str) -> Sheet | None:
+def parse_posted_sheet(
+    request: PageRequest, integration: Integration, draft: Revision, section: str
+) -> SectionState | None:
     """Return the section as typed, or None if the form arrived incomplete."""
     base = saving.Base.opened(request.POST.get("base", ""))
     if base is None or "whole" not in request.POST:
         return None
-    text = fields.posted_text(section, request.POST)
-    return Sheet(request, integration, draft, section, base, text, fields.read(section, text))
+    text = fields.read_posted_text(section, request.POST)
+    return SectionState(request, integration, draft, section, base, text, fields.parse_text(section, text))
 
 
-def _posted(request: PageRequest, integration: Integration, draft: Revision, section: str) -> HttpResponse:
+def _handle_post(request: PageRequest, integration: Integration, draft: Revision, section: str) -> HttpResponse:
     if "clash" in request.POST:
-        return _chosen(request, integration, draft, section)
-    sheet = posted_sheet(request, integration, draft, section)
+        return _resolve_conflict(request, integration, draft, section)
+    sheet = parse_posted_sheet(request, integration, draft, section)
     if sheet is None:
-        return _page(replace(_fresh(request, integration, draft, section), notice=INCOMPLETE), status=400)
+        return _render_page(replace(_load_sheet(request, integration, draft, section), notice=INCOMPLETE), status=400)
     if "act" in request.POST:
-        return _acted(sheet, request.POST["act"])
-    return _page(sheet) if "check" in request.POST else _saved(sheet)
+        return _handle_action(sheet, request.POST["act"])
+    return _render_page(sheet) if "check" in request.POST else _save(sheet)
 
 
-def save_rest(sheet: Sheet) -> saving.Base | None:
+def save_valid_values(sheet: SectionState) -> saving.Base | None:
     """Save all valid values. Return the new base of the form, or None if nothing was saved."""
-    rest = sheet.keepable
+    valid_sheet = sheet.valid_part
     try:
-        saving.save(rest.work)
-    except (saving.Clash, DomainError):
+        saving.save(valid_sheet.work)
+    except (saving.EditConflict, DomainError):
         return None
     # The form does not contain the changes that others saved in the meantime; the next save merges them.
-    return saving.Base(sheet.base.etag, rest.document)
+    return saving.Base(sheet.base.etag, valid_sheet.document)
 
 
-def _saved(sheet: Sheet) -> HttpResponse:
-    if sheet.reading.problems:
-        base = save_rest(sheet)
-        notice = f"Saved, except for {sheet.unkept}." if base else f"Nothing was saved: {sheet.unkept} can't be saved."
-        return _page(replace(sheet, base=base or sheet.base, notice=notice), status=422)
+def _save(sheet: SectionState) -> HttpResponse:
+    if sheet.parsed.problems:
+        base = save_valid_values(sheet)
+        notice = (
+            f"Saved, except for {sheet.invalid_count_text}."
+            if base
+            else f"Nothing was saved: {sheet.invalid_count_text} can't be saved."
+        )
+        return _render_page(replace(sheet, base=base or sheet.base, notice=notice), status=422)
     try:
         saved = saving.save(sheet.work)
-    except saving.Clash as clash:
-        return clash_page(sheet.request, sheet.integration, clash)
-    except DomainError as refused:
-        notice = f"Nothing was saved. {refused.message} {refused.fix} What you typed is still here."
-        return _page(replace(sheet, notice=notice), status=409 if isinstance(refused, Conflict) else 403)
-    return _answer(sheet, saved)
+    except saving.EditConflict as conflict:
+        return render_conflict_page(sheet.request, sheet.integration, conflict)
+    except DomainError as error:
+        notice = f"Nothing was saved. {error.message} {error.fix} What you typed is still here."
+        return _render_page(replace(sheet, notice=notice), status=409 if isinstance(error, Conflict) else 403)
+    return _redirect_after_save(sheet, saved)
 
 
-def _answer(sheet: Sheet, saved: saving.Saved) -> HttpResponse:
+def _redirect_after_save(sheet: SectionState, saved: saving.SaveResult) -> HttpResponse:
     if "clash" in sheet.request.POST:
         messages.info(sheet.request, "Saved.", extra_tags=SETTLED)
     elif saved.was_merged:
         messages.info(sheet.request, "Saved and merged with changes by someone else.")
     if "next" in sheet.request.POST:
-        return redirect(_next_url(sheet))
+        return redirect(_get_next_url(sheet))
     return redirect("edit", sheet.integration.slug, sheet.section)
 
 
 # --- both sides changed the same field ----------------------------------------------------------------------------
 
 
-def clash_page(
-    request: PageRequest, integration: Integration, clash: saving.Clash, *, notice: str = ""
+def render_conflict_page(
+    request: PageRequest, integration: Integration, conflict: saving.EditConflict, *, notice: str = ""
 ) -> HttpResponse:
     """Show both versions of each conflicting field, so that the user can choose one."""
     rows = [
-        {"name": f"take-{place}", "conflict": each, "chosen": _side(request, place)}
-        for place, each in enumerate(clash.merged.conflicts)
+        {"name": f"take-{index}", "conflict": field_conflict, "chosen": _parse_side(request, index)}
+        for index, field_conflict in enumerate(conflict.merged.conflicts)
     ]
     context = {
         "integration": integration,
-        "revision": clash.work.draft,
-        "clash": clash,
+        "revision": conflict.work.draft,
+        "clash": conflict,
         "rows": rows,
         "notice": notice,
-        "writers": progress.writers(clash.work),
+        "writers": progress.name_other_writers(conflict.work),
     }
     return render(request, "console/authoring/edit_clash.html", context, status=409)
 
 
-def choice(request: PageRequest, clash: saving.Clash) -> dict[str, Side] | None:
+def parse_chosen_sides(request: PageRequest, conflict: saving.EditConflict) -> dict[str, Side] | None:
     """Return the chosen side for each field, or None if a choice is missing."""
-    sides = {each.path: _side(request, place) for place, each in enumerate(clash.merged.conflicts)}
-    taken = {path: side for path, side in sides.items() if side is not None}
-    return taken if len(taken) == len(sides) else None
+    sides = {
+        field_conflict.path: _parse_side(request, index)
+        for index, field_conflict in enumerate(conflict.merged.conflicts)
+    }
+    chosen_sides = {path: side for path, side in sides.items() if side is not None}
+    return chosen_sides if len(chosen_sides) == len(sides) else None
 
 
-def _side(request: PageRequest, place: int) -> Side | None:
-    side = request.POST.get("all") or request.POST.get(f"take-{place}")
+def _parse_side(request: PageRequest, index: int) -> Side | None:
+    side = request.POST.get("all") or request.POST.get(f"take-{index}")
     sides: dict[str | None, Side] = {"mine": "mine", "theirs": "theirs"}
     return sides.get(side)
 
 
-def _chosen(request: PageRequest, integration: Integration, draft: Revision, section: str) -> HttpResponse:
-    clash = saving.reopened(draft, section, request.POST["clash"], by=signed_in(request))
-    if clash is None:
-        return _page(replace(_fresh(request, integration, draft, section), notice=INCOMPLETE), status=400)
-    take = choice(request, clash)
-    if take is None:
-        return clash_page(request, integration, clash, notice="Choose a value for every field. Nothing is saved yet.")
-    work = saving.settled(clash, take)
+def _resolve_conflict(request: PageRequest, integration: Integration, draft: Revision, section: str) -> HttpResponse:
+    conflict = saving.unseal_conflict(draft, section, request.POST["clash"], by=get_user(request))
+    if conflict is None:
+        return _render_page(replace(_load_sheet(request, integration, draft, section), notice=INCOMPLETE), status=400)
+    sides = parse_chosen_sides(request, conflict)
+    if sides is None:
+        return render_conflict_page(
+            request, integration, conflict, notice="Choose a value for every field. Nothing is saved yet."
+        )
+    work = saving.resolve_conflict(conflict, sides)
     value = getattr(documents.parse(work.document), section)
-    text = fields.as_text(section, value)
-    return _saved(Sheet(request, integration, draft, section, work.base, text, fields.Reading(value)))
+    text = fields.section_to_text(section, value)
+    return _save(SectionState(request, integration, draft, section, work.base, text, fields.ParsedSection(value)))
 
 
 @require_http_methods(["GET", "HEAD", "POST"])
 def rename(request: PageRequest, slug: str) -> HttpResponse:
     """Replace the old name of a renamed topic everywhere in the record, after showing the user where it is used."""
-    integration, draft = desk(request, slug)
+    integration, draft = load_draft(request, slug)
     if draft is None or not draft.may_change:
-        return no_draft(request, integration)
-    asked = request.POST if request.method == "POST" else request.GET
-    old, new, section = (asked.get(name, "") for name in ("old", "new", "section"))
+        return render_no_draft(request, integration)
+    params = request.POST if request.method == "POST" else request.GET
+    old, new, section = (params.get(name, "") for name in ("old", "new", "section"))
     section = section if section in SECTIONS else "topics"
     before = draft.record
-    if not old or new not in {each.name for each in before.topics}:
+    if not old or new not in {topic.name for topic in before.topics}:
         return redirect("edit", slug, section)
     after = renames.rename_topic(before, old, new)
     if request.method == "POST":
-        revisions.save(draft, documents.dump(after), by=signed_in(request), if_match=asked.get("etag", ""))
+        revisions.save(draft, documents.dump(after), by=get_user(request), if_match=params.get("etag", ""))
         messages.success(request, f"{old} was renamed to {new} everywhere.")
         return redirect("edit", slug, section)
     context = {
@@ -257,8 +272,8 @@ def rename(request: PageRequest, slug: str) -> HttpResponse:
         "revision": draft,
         "old": old,
         "new": new,
-        "section": fields.section_spec(section),
-        "comparison": compared(before, after),
+        "section": fields.get_section_spec(section),
+        "comparison": build_comparison(before, after),
     }
     return render(request, "console/authoring/edit_rename.html", context)
 
@@ -266,42 +281,42 @@ def rename(request: PageRequest, slug: str) -> HttpResponse:
 # --- the form's shape -----------------------------------------------------------------------------------------------
 
 
-def _acted(sheet: Sheet, command: str) -> HttpResponse:
+def _handle_action(sheet: SectionState, command: str) -> HttpResponse:
     """Add, copy, move, delete or restore a list item, paste rows, or generate an example."""
     verb, _, name = command.partition(":")
     if verb == "example":
-        return _exemplified(sheet, name)
-    done = _pasted(sheet, command) if verb == "paste" else _act(sheet, command)
-    if done is None:
-        return _page(replace(sheet, notice="That item no longer exists. Nothing was changed."), status=422)
-    undo = saving.seal([done.index, done.item]) if done.item is not None else ""
-    said = {done.list_name: fields.Said(done.message, undo)}
-    sheet = replace(sheet, reading=fields.read(sheet.section, sheet.text), focus=done.focus, said=said)
-    return _page(sheet, part="console/authoring/edit/acted.html", only=done.list_name)
+        return _generate_example(sheet, name)
+    outcome = _paste_rows(sheet, command) if verb == "paste" else _apply_action(sheet, command)
+    if outcome is None:
+        return _render_page(replace(sheet, notice="That item no longer exists. Nothing was changed."), status=422)
+    undo = saving.seal([outcome.index, outcome.item]) if outcome.item is not None else ""
+    list_messages = {outcome.list_name: fields.ListMessage(outcome.message, undo)}
+    sheet = replace(sheet, parsed=fields.parse_text(sheet.section, sheet.text), focus=outcome.focus, said=list_messages)
+    return _render_page(sheet, part="console/authoring/edit/acted.html", only=outcome.list_name)
 
 
-def _act(sheet: Sheet, command: str) -> fields.Acted | None:
+def _apply_action(sheet: SectionState, command: str) -> fields.ActionResult | None:
     verb, _, name = command.partition(":")
-    item, index = _kept(sheet.request.POST.get(f"undo.{name}", "")) if verb == "restore" else (None, 0)
-    return fields.act(sheet.section, sheet.text, command, item=item, index=index)
+    item, index = _unseal_deleted_item(sheet.request.POST.get(f"undo.{name}", "")) if verb == "restore" else (None, 0)
+    return fields.apply_action(sheet.section, sheet.text, command, item=item, index=index)
 
 
-def _pasted(sheet: Sheet, command: str) -> fields.Acted | None:
+def _paste_rows(sheet: SectionState, command: str) -> fields.ActionResult | None:
     """Paste spreadsheet rows, from the clipboard if a script sent them, or else from the text box below the list."""
     name = command.removeprefix("paste:")
     post = sheet.request.POST
     return fields.paste(sheet.section, sheet.text, name, post.get("pasted", post.get(f"pasted.{name}", "")))
 
 
-def _exemplified(sheet: Sheet, name: str) -> HttpResponse:
-    wrong = fields.exemplify(sheet.section, sheet.text, sheet.reading.value, name)
-    if wrong:
-        return _page(replace(sheet, notice=wrong), status=422)
-    sheet = replace(sheet, reading=fields.read(sheet.section, sheet.text), focus=name)
-    return _page(sheet, part="console/authoring/edit/filled.html", only=name)
+def _generate_example(sheet: SectionState, name: str) -> HttpResponse:
+    problem = fields.fill_example(sheet.section, sheet.text, sheet.parsed.value, name)
+    if problem:
+        return _render_page(replace(sheet, notice=problem), status=422)
+    sheet = replace(sheet, parsed=fields.parse_text(sheet.section, sheet.text), focus=name)
+    return _render_page(sheet, part="console/authoring/edit/filled.html", only=name)
 
 
-def _kept(sealed: str) -> tuple[Any, int]:
+def _unseal_deleted_item(sealed: str) -> tuple[Any, int]:
     match saving.unseal(sealed):
         case [int(index), (dict() | list()) as item]:
             return item, index
@@ -311,44 +326,46 @@ def _kept(sealed: str) -> tuple[Any, int]:
 # --- the page ---------------------------------------------------------------------------------------------------------
 
 
-def _page(sheet: Sheet, *, status: int = 200, part: str = "", only: str = "") -> HttpResponse:
+def _render_page(sheet: SectionState, *, status: int = 200, part: str = "", only: str = "") -> HttpResponse:
     """Render the whole page, or only `part` of it for htmx."""
-    context = shown(sheet)
+    context = build_context(sheet)
     if not (part and sheet.request.htmx):
-        context["others"] = presence.arrive(sheet.draft, sheet.section, signed_in(sheet.request))
-        context["choices"] = choices.of(fields.choices_in(fields.section_spec(sheet.section).inner), sheet.record)
+        context["others"] = presence.arrive(sheet.draft, sheet.section, get_user(sheet.request))
+        context["choices"] = choices.list_by_kind(
+            fields.list_suggestion_kinds(fields.get_section_spec(sheet.section).inner), sheet.record
+        )
         return render(sheet.request, "console/authoring/edit.html", context, status=status)
-    context["part"] = next((each for each in fields.walk(context["form"]) if each.name == only), context["form"])
+    context["part"] = next((node for node in fields.walk(context["form"]) if node.name == only), context["form"])
     return render(sheet.request, part, context)
 
 
-def shown(sheet: Sheet) -> dict[str, Any]:
+def build_context(sheet: SectionState) -> dict[str, Any]:
     """Return the template context of a sheet."""
     section = sheet.section
-    found = revisions.check_record_cached(sheet.draft, sheet.record)
-    form = fields.form(section, sheet.text, sheet.reading, found, focus=sheet.focus, said=sheet.said)
-    remarks = progress.summary(form)
-    noted = [each.name for each in fields.walk(form) if each.problem or each.findings or getattr(each, "fits", False)]
-    before = sheet.request.POST.get("noted", "").split()
+    findings = revisions.check_record_cached(sheet.draft, sheet.record)
+    form = fields.build_form(section, sheet.text, sheet.parsed, findings, focus=sheet.focus, list_messages=sheet.said)
+    remarks = progress.list_remarks(form)
+    noted = [node.name for node in fields.walk(form) if node.problem or node.findings or getattr(node, "fits", False)]
+    noted_before = sheet.request.POST.get("noted", "").split()
     return {
         "integration": sheet.integration,
         "revision": sheet.draft,
         "sheet": sheet,
-        "section": fields.section_spec(section),
+        "section": fields.get_section_spec(section),
         "form": form,
-        "rail": progress.rail(sheet.integration, sheet.record, found, section),
-        "contents": fields.contents(form),
+        "rail": progress.build_navigation(sheet.integration, sheet.record, findings, section),
+        "contents": fields.build_toc(form),
         "summary": remarks,
-        "tally": progress.tally(remarks),
+        "tally": progress.count_by_severity(remarks),
         "renames": renames.suggest(sheet.record) if section in ("topics", "ordering", "topology") else (),
         "noted_names": " ".join(noted),
-        "noted": [each for each in fields.walk(form) if each.name in {*noted, *before}],
-        "next_url": _next_url(sheet),
+        "noted": [node for node in fields.walk(form) if node.name in {*noted, *noted_before}],
+        "next_url": _get_next_url(sheet),
         "saved_seconds_ago": sheet.draft.seconds_since_save,
     }
 
 
-def _next_url(sheet: Sheet) -> str:
+def _get_next_url(sheet: SectionState) -> str:
     """Return the address of the next section, or of the submit page after the last one."""
     slug, following = sheet.integration.slug, SECTIONS[SECTIONS.index(sheet.section) + 1 :]
     return reverse("edit", args=[slug, following[0]]) if following else reverse("submit", args=[slug])

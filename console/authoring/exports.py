@@ -7,7 +7,7 @@ from django.http import Http404, HttpResponse
 from django.shortcuts import render
 
 from console import subject
-from console.people import signed_in
+from console.people import get_user
 from console.requests import PageRequest
 from registry import exporters
 from registry.exporters.markdown import Cover
@@ -35,24 +35,26 @@ class Row:
 
 def exports(request: PageRequest, slug: str) -> HttpResponse:
     integration = subject.find(slug)
-    revision = subject.revision(integration, request.GET.get("revision", ""))
-    about = build_cover(revision)
-    context = subject.head(integration, by=signed_in(request), tab="exports") | {
+    revision = subject.get_revision(integration, request.GET.get("revision", ""))
+    cover_page = build_cover(revision)
+    context = subject.build_head_context(integration, by=get_user(request), tab="exports") | {
         "revision": revision,
-        "groups": [(title, list(_rows(revision.record, about, group))) for title, group in exporters.GROUPS.items()],
+        "groups": [
+            (title, list(_build_rows(revision.record, cover_page, group))) for title, group in exporters.GROUPS.items()
+        ],
     }
     return render(request, "console/authoring/exports.html", context)
 
 
-def _rows(record: DesignRecord, about: Cover, group: Iterable[exporters.Exporter]) -> Iterator[Row]:
+def _build_rows(record: DesignRecord, cover_page: Cover, group: Iterable[exporters.Exporter]) -> Iterator[Row]:
     for file in exporters.list_files(record, group):
         try:
             if not file.exporter.is_text:
                 yield Row(file)
-            elif text := str(file.write(record, about)):
+            elif text := str(file.write(record, cover_page)):
                 yield Row(file, text)
-        except exporters.CannotExport as refusal:
-            yield Row(file, problem=str(refusal))
+        except exporters.CannotExport as error:
+            yield Row(file, problem=str(error))
 
 
 def export(request: PageRequest, slug: str, name: str) -> HttpResponse:
@@ -60,7 +62,7 @@ def export(request: PageRequest, slug: str, name: str) -> HttpResponse:
     exporter = exporters.find(name)
     if exporter is None:
         raise Http404(f"There is no export called {name!r}.")
-    revision = subject.revision(subject.find(slug), request.GET.get("revision", ""))
+    revision = subject.get_revision(subject.find(slug), request.GET.get("revision", ""))
     file = build_download(to_version(revision), exporter, request.GET.get("contract", ""))
     if file is None:
         raise Http404("This record has no content for this file.")

@@ -7,8 +7,8 @@ from django.shortcuts import get_object_or_404, redirect, render
 from django.views.decorators.http import require_http_methods, require_POST
 
 from console import subject
-from console.forms import put_problems
-from console.people import signed_in
+from console.forms import add_form_errors
+from console.people import get_user
 from console.requests import PageRequest
 from registry import permissions
 from registry.errors import Conflict, DomainError, Invalid
@@ -47,43 +47,53 @@ class SourceForm(forms.Form):
 
 @require_http_methods(["GET", "HEAD", "POST"])
 def follow(request: PageRequest, slug: str) -> HttpResponse:
-    integration, by = subject.find(slug), signed_in(request)
+    integration, by = subject.find(slug), get_user(request)
     permissions.require_writer(by, integration)
-    known = next(
-        (each for each in integration.followed_sources.all() if str(each.pk) == request.GET.get("source")), None
+    existing_source = next(
+        (
+            candidate
+            for candidate in integration.followed_sources.all()
+            if str(candidate.pk) == request.GET.get("source")
+        ),
+        None,
     )
-    form = SourceForm(request.POST or None, initial=vars(known) | {"only": ", ".join(known.only)} if known else None)
-    form.fields["url"].disabled = known is not None
-    if form.is_valid() and (source := _followed(form, integration, by)):
-        return _outcome(request, source)
+    form = SourceForm(
+        request.POST or None,
+        initial=vars(existing_source) | {"only": ", ".join(existing_source.only)} if existing_source else None,
+    )
+    form.fields["url"].disabled = existing_source is not None
+    if form.is_valid() and (source := _try_follow(form, integration, by)):
+        return _report_outcome(request, source)
     context = {"integration": integration, "form": form}
     return render(request, "console/authoring/descriptions/follow.html", context, status=422 if form.errors else 200)
 
 
-def _followed(form: SourceForm, integration: Integration, by: Person) -> FollowedSource | None:
-    given = dict(form.cleaned_data)
-    selection = Selection(given.pop("contract"), uploads.split_selection(given.pop("only")), given.pop("main_file"))
+def _try_follow(form: SourceForm, integration: Integration, by: Person) -> FollowedSource | None:
+    cleaned = dict(form.cleaned_data)
+    selection = Selection(
+        cleaned.pop("contract"), uploads.split_selection(cleaned.pop("only")), cleaned.pop("main_file")
+    )
     try:
-        return followed_sources.follow(integration, **given, selection=selection, by=by)
-    except (Invalid, Conflict) as refused:
-        is_about_field = isinstance(refused, Invalid) and refused.problems[0].path in form.fields
+        return followed_sources.follow(integration, **cleaned, selection=selection, by=by)
+    except (Invalid, Conflict) as error:
+        is_about_field = isinstance(error, Invalid) and error.problems[0].path in form.fields
         # Other problems are in the files, and only the error's own message names the file.
-        put_problems(form, refused if is_about_field else DomainError(refused.message, refused.fix))
+        add_form_errors(form, error if is_about_field else DomainError(error.message, error.fix))
     return None
 
 
 @require_POST
-def act(request: PageRequest, slug: str, key: int) -> HttpResponse:
+def read_or_unfollow(request: PageRequest, slug: str, key: int) -> HttpResponse:
     """Read a source now, or stop following it."""
     source = get_object_or_404(subject.find(slug).followed_sources, pk=key)
     if "stop" not in request.POST:
-        return _outcome(request, followed_sources.read_now(source, by=signed_in(request)))
-    followed_sources.unfollow(source, by=signed_in(request))
+        return _report_outcome(request, followed_sources.read_now(source, by=get_user(request)))
+    followed_sources.unfollow(source, by=get_user(request))
     messages.success(request, "The source is no longer followed.")
     return redirect("descriptions", slug)
 
 
-def _outcome(request: PageRequest, source: FollowedSource) -> HttpResponse:
+def _report_outcome(request: PageRequest, source: FollowedSource) -> HttpResponse:
     level = messages.ERROR if source.outcome == FollowedSource.Outcome.FAILED else messages.SUCCESS
     messages.add_message(request, level, source.detail or "The source has not changed.")
     return redirect("descriptions", source.integration.slug)

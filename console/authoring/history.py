@@ -8,9 +8,9 @@ from django.views.decorators.http import require_http_methods
 
 from console import subject
 from console.authoring import timeline
-from console.authoring.editor import no_draft
-from console.comparison import compared
-from console.people import signed_in
+from console.authoring.editor import render_no_draft
+from console.comparison import build_comparison
+from console.people import get_user
 from console.requests import PageRequest
 from registry import permissions
 from registry.errors import DomainError, Invalid, Stale
@@ -27,16 +27,16 @@ STALE = (
 def history(request: PageRequest, slug: str) -> HttpResponse:
     """List the revisions, newest first, each with its rounds of review and where it was served."""
     integration = subject.find(slug)
-    rounds = Review.objects.select_related("submitted_by", "ended_by").defer(*timeline.UNREAD)
-    found = (
+    rounds = Review.objects.select_related("submitted_by", "ended_by").defer(*timeline.DEFERRED_FIELDS)
+    queryset = (
         integration.revisions.select_related("created_by", "based_on")
         .defer("document", "section_hashes", "based_on__document", "based_on__section_hashes")
         .prefetch_related(Prefetch("reviews", rounds), "reviews__sign_offs")
     )
-    page = paginate(found, order="-number", cursor=request.GET.get("cursor", ""), size=MAX_REVISIONS)
-    context = subject.head(integration, by=signed_in(request), tab="history") | {
+    page = paginate(queryset, order="-number", cursor=request.GET.get("cursor", ""), size=MAX_REVISIONS)
+    context = subject.build_head_context(integration, by=get_user(request), tab="history") | {
         "page": page,
-        "entries": timeline.entries(integration, page.rows),
+        "entries": timeline.build_entries(integration, page.rows),
     }
     context["may_restore"] = context["may_edit"] and not _is_frozen(integration)
     return render(request, "console/authoring/history.html", context)
@@ -46,39 +46,39 @@ def history(request: PageRequest, slug: str) -> HttpResponse:
 def restore(request: PageRequest, slug: str) -> HttpResponse:
     """Show what an older version would change in the draft, and let the user choose the sections to restore."""
     integration = subject.find(slug)
-    version = subject.version(integration, request.GET.get("from", "in-force"))
-    permissions.require_writer(signed_in(request), integration)
+    version = subject.get_version(integration, request.GET.get("from", "in-force"))
+    permissions.require_writer(get_user(request), integration)
     if request.method != "POST":
-        return _restore_page(request, integration, version)
+        return _render_restore_page(request, integration, version)
     sections, etag = request.POST.getlist("section"), request.POST.get("etag", "")
     if not sections:
-        return _restore_page(request, integration, version, "Choose at least one section.", status=422)
+        return _render_restore_page(request, integration, version, "Choose at least one section.", status=422)
     try:
-        draft = revisions.restore(integration, version, by=signed_in(request), sections=sections, if_match=etag)
-    except DomainError as refused:
-        notice = STALE if isinstance(refused, Stale) else f"Nothing was restored. {refused.message} {refused.fix}"
-        status = 422 if isinstance(refused, Invalid) else 409
-        return _restore_page(request, subject.find(slug), version, notice, status=status)
-    messages.success(request, f"Restored from {version}: {_named(sections)}. This is draft {draft.version}.")
+        draft = revisions.restore(integration, version, by=get_user(request), sections=sections, if_match=etag)
+    except DomainError as error:
+        notice = STALE if isinstance(error, Stale) else f"Nothing was restored. {error.message} {error.fix}"
+        status = 422 if isinstance(error, Invalid) else 409
+        return _render_restore_page(request, subject.find(slug), version, notice, status=status)
+    messages.success(request, f"Restored from {version}: {_format_sections(sections)}. This is draft {draft.version}.")
     return redirect("edit", slug, sections[0])
 
 
-def _restore_page(
+def _render_restore_page(
     request: PageRequest, integration: Integration, version: Version, notice: str = "", *, status: int = 200
 ) -> HttpResponse:
     if _is_frozen(integration):
-        return no_draft(request, integration, status=409)
+        return render_no_draft(request, integration, status=409)
     draft = integration.current if integration.current_id != integration.in_force_id else None
     target = draft or integration.in_force
     assert target is not None
-    comparison = compared(target.record, version.record)
-    ticked = request.POST.getlist("section") if request.method == "POST" else None
-    context = subject.head(integration, by=signed_in(request), tab="history") | {
+    comparison = build_comparison(target.record, version.record)
+    checked = request.POST.getlist("section") if request.method == "POST" else None
+    context = subject.build_head_context(integration, by=get_user(request), tab="history") | {
         "version": version,
         "draft": draft,
         "target": target,
         "comparison": comparison,
-        "sections": [(each, ticked is None or each.name in ticked) for each in comparison.contents],
+        "sections": [(section, checked is None or section.name in checked) for section in comparison.contents],
         "notice": notice,
     }
     return render(request, "console/authoring/restore.html", context, status=status)
@@ -91,5 +91,5 @@ def _is_frozen(integration: Integration) -> bool:
     return in_review or integration.state == Integration.State.RETIRED
 
 
-def _named(sections: list[str]) -> str:
-    return ", ".join(labels.format_field(each).lower() for each in sections)
+def _format_sections(sections: list[str]) -> str:
+    return ", ".join(labels.format_field(section).lower() for section in sections)

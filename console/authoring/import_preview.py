@@ -23,9 +23,9 @@ from registry.services.authoring import uploads
 MAX_CHANGES = 300
 MAX_ITEMS = 12
 MAX_LINE_LENGTH = 160
-MAX_LINES_OF_A_REASON = 5
-LINES = ("name", "slug", "project", "purpose", "criticality", "impact", "rto", "rpo", "own", "other", "paths")
-MENUS = ("described", "contract", "format", "main")
+MAX_LINES_PER_REASON = 5
+TEXT_FIELDS = ("name", "slug", "project", "purpose", "criticality", "impact", "rto", "rpo", "own", "other", "paths")
+SELECT_FIELDS = ("described", "contract", "format", "main")
 CHOICES = {
     "criticality": (
         ("critical", "Critical: the business stops"),
@@ -51,7 +51,7 @@ CHOICES = {
 }
 """Questions with a single choice: the value in the record, and its label."""
 MAX_ANSWER_LENGTH = 20_000
-COMMON = ("api", "apis", "app", "service", "services", "kafka", "events", "rest", "grpc", "http", "svc", "server")
+COMMON_WORDS = ("api", "apis", "app", "service", "services", "kafka", "events", "rest", "grpc", "http", "svc", "server")
 """Words that are ignored when a system's name in a file is matched with the catalog."""
 
 
@@ -80,22 +80,23 @@ class Answers:
     take: Mapping[str, Side] = field(default_factory=dict)
 
     @classmethod
-    def of(cls, post: QueryDict) -> "Answers":
+    def from_post(cls, post: QueryDict) -> "Answers":
         """Read the answers from the preview's form."""
-        given: dict[str, Any] = {
-            name: post.get(name, "").replace("\x00", "").strip()[:MAX_ANSWER_LENGTH] for name in (*LINES, *MENUS)
+        values: dict[str, Any] = {
+            name: post.get(name, "").replace("\x00", "").strip()[:MAX_ANSWER_LENGTH]
+            for name in (*TEXT_FIELDS, *SELECT_FIELDS)
         }
-        given |= {name: suggested(given[name]) for name in ("own", "other", "contract")}
+        values |= {name: suggest_slug(values[name]) for name in ("own", "other", "contract")}
         for name, choices in CHOICES.items():
-            given[name] = given[name] if given[name] in dict(choices) else ""
-        only = tuple(each[:300].replace("\x00", "") for each in post.getlist("only")[:200])
-        every = post.get("all")
+            values[name] = values[name] if values[name] in dict(choices) else ""
+        only = tuple(selector[:300].replace("\x00", "") for selector in post.getlist("only")[:200])
+        side_for_all = post.get("all")
         take: dict[str, Side] = {
-            name.removeprefix("take:"): "theirs" if (every or value) == "theirs" else "mine"
+            name.removeprefix("take:"): "theirs" if (side_for_all or value) == "theirs" else "mine"
             for name, value in post.items()
             if name.startswith("take:")
         }
-        return cls(**given, only=only, usual="usual" in post, take=take)
+        return cls(**values, only=only, usual="usual" in post, take=take)
 
     @property
     def sides(self) -> Sides:
@@ -120,8 +121,8 @@ class Preview:
 
     @property
     def document(self) -> dict[str, Any]:
-        made: dict[str, Any] = documents.dump(self.record)
-        return made
+        document: dict[str, Any] = documents.dump(self.record)
+        return document
 
     @property
     def changes(self) -> list[diff.Change]:
@@ -137,8 +138,10 @@ class Preview:
         guessed = importers.guess_sides(self.found) or Sides()
         name = self.answers.contract if self.has_one_contract else ""
         return [
-            updates.adapt_description(each, guessed, self.answers.sides, name if "contracts" in each.document else "")
-            for each in self.found.descriptions
+            updates.adapt_description(
+                description, guessed, self.answers.sides, name if "contracts" in description.document else ""
+            )
+            for description in self.found.descriptions
         ]
 
     @property
@@ -149,134 +152,144 @@ class Preview:
     @property
     def source(self) -> uploads.Source:
         """The file, as recorded in the audit log."""
-        touched = {each.section for each in self.changes}
-        sections = tuple(each for each in SECTIONS if each in touched)
+        touched = {change.section for change in self.changes}
+        sections = tuple(section for section in SECTIONS if section in touched)
         return uploads.Source(self.upload.filename, self.upload.sha256, self.found.format, sections)
 
 
 @uploads.convert_errors()
-def preview(upload: Upload, answers: Answers | None, draft: Revision | None) -> Preview:
+def build_preview(upload: Upload, answers: Answers | None, draft: Revision | None) -> Preview:
     """Preview the import with the answers so far, or with None when it is first opened. Raises Invalid for unreadable
     files.
     """
     before = draft.record if draft else None
-    said = answers or Answers(format=upload.format, usual=draft is None)
-    found = _read(upload, said)
-    guessed = importers.guess_sides(found)
-    document = found.document
+    effective = answers or Answers(format=upload.format, usual=draft is None)
+    parsed = _read(upload, effective)
+    guessed = importers.guess_sides(parsed)
+    document = parsed.document
     if guessed is not None:
-        said = said if answers else _first_answers(said, guessed, found, before)
-        known = _known(said)
-        if (found.format == "asyncapi" or "events" in document) and _would_differ(said, guessed, known):
-            found = _read(upload, said, known)
-            guessed = importers.guess_sides(found) or guessed
-        document = importers.apply_sides(found.document, guessed, said.sides, known)
+        effective = effective if answers else _guess_answers(effective, guessed, parsed, before)
+        systems = _load_systems(effective)
+        if (parsed.format == "asyncapi" or "events" in document) and _would_differ(effective, guessed, systems):
+            parsed = _read(upload, effective, systems)
+            guessed = importers.guess_sides(parsed) or guessed
+        document = importers.apply_sides(parsed.document, guessed, effective.sides, systems)
     if answers is None:
         purpose = "" if draft else document.get("overview", {}).get("purpose", "")
-        said = replace(said, name=found.title, purpose=purpose, contract=_target(document, before))
-    document = _with_answers(document, said, before)
-    merged = importers.merge(documents.dump(before) if before else {}, document, take=said.take)
-    slug = draft.integration.slug if draft else said.slug or suggested(said.name) or "integration"
-    whole = skeletons.apply_defaults(merged.document, slug, found.questions) if said.usual else merged.document
+        effective = replace(
+            effective, name=parsed.title, purpose=purpose, contract=_find_target_contract(document, before)
+        )
+    document = _apply_answers(document, effective, before)
+    merged = importers.merge(documents.dump(before) if before else {}, document, take=effective.take)
+    slug = draft.integration.slug if draft else effective.slug or suggest_slug(effective.name) or "integration"
+    completed = (
+        skeletons.apply_defaults(merged.document, slug, parsed.questions) if effective.usual else merged.document
+    )
     return Preview(
         upload,
-        said,
-        found,
+        effective,
+        parsed,
         guessed is not None,
         before,
         imported=documents.parse(document),
         merged=documents.parse(merged.document),
-        record=documents.parse(whole),
+        record=documents.parse(completed),
         conflicts=merged.conflicts,
     )
 
 
-def suggested(name: str) -> str:
+def suggest_slug(name: str) -> str:
     """Return a slug made from a name, or the name itself if it is a valid slug."""
     if is_slug(name):
         return name
     return names.slugify(name)
 
 
-def _read(upload: Upload, said: Answers, known: Mapping[str, Mapping[str, str]] | None = None) -> ImportResult:
-    contacts = [(known or {}).get(each, {}).get("contact", "") for each in (said.own, said.other)]
-    domain = next((found for each in contacts if (found := importers.guess_domain(_mail(each), []))), "")
-    only = (*said.only, *uploads.split_selection(said.paths))
-    asked = ImportOptions(only=only, main=said.main, sides=said.sides if said.own else Sides(), domain=domain)
-    return uploads.read(bytes(upload.content), upload.filename, said.format or upload.format, asked)
+def _read(upload: Upload, answers: Answers, systems: Mapping[str, Mapping[str, str]] | None = None) -> ImportResult:
+    contacts = [(systems or {}).get(slug, {}).get("contact", "") for slug in (answers.own, answers.other)]
+    domain = next((owner for contact in contacts if (owner := importers.guess_domain(_extract_email(contact), []))), "")
+    only = (*answers.only, *uploads.split_selection(answers.paths))
+    options = ImportOptions(
+        only=only, main=answers.main, sides=answers.sides if answers.own else Sides(), domain=domain
+    )
+    return uploads.read(bytes(upload.content), upload.filename, answers.format or upload.format, options)
 
 
-def _mail(contact: str) -> str:
-    found = re.search(r"[\w.+-]{1,64}@[\w.-]{1,200}\w", contact)
-    return found[0] if found else ""
+def _extract_email(contact: str) -> str:
+    match = re.search(r"[\w.+-]{1,64}@[\w.-]{1,200}\w", contact)
+    return match[0] if match else ""
 
 
-def _would_differ(said: Answers, guessed: Sides, known: Mapping[str, Mapping[str, str]]) -> bool:
+def _would_differ(answers: Answers, guessed: Sides, systems: Mapping[str, Mapping[str, str]]) -> bool:
     """Whether the answers affect generated names of events, so that the file has to be read again."""
-    return said.sides != guessed or any(each.get("contact") for each in known.values())
+    return answers.sides != guessed or any(system.get("contact") for system in systems.values())
 
 
-def _first_answers(said: Answers, guessed: Sides, found: ImportResult, before: DesignRecord | None) -> Answers:
+def _guess_answers(answers: Answers, guessed: Sides, parsed: ImportResult, before: DesignRecord | None) -> Answers:
     """Take the parties from the draft, or else guess them from the file and match them with the catalog."""
     role: Role = guessed.described or "provider"
-    stated = {each.role: each.system or "" for each in reversed(before.parties)} if before else {}
+    systems_by_role = {party.role: party.system or "" for party in reversed(before.parties)} if before else {}
     # If no slug can be made from the title, the importer's guess is a generic word, which names no system.
-    guess = guessed.own if names.slugify(found.title) or not found.title else ""
-    own = stated.get(role) or closest(guess, System.objects.values_list("slug", flat=True))
-    other = stated.get("consumer" if role == "provider" else "provider", "")
-    return replace(said, own=own, other=other, described=role)
+    guess = guessed.own if names.slugify(parsed.title) or not parsed.title else ""
+    own_system = systems_by_role.get(role) or find_closest_system(guess, System.objects.values_list("slug", flat=True))
+    other_system = systems_by_role.get("consumer" if role == "provider" else "provider", "")
+    return replace(answers, own=own_system, other=other_system, described=role)
 
 
-def closest(guess: str, slugs: Iterable[str]) -> str:
+def find_closest_system(guess: str, slugs: Iterable[str]) -> str:
     """Return the system in the catalog that best matches a guess, or the guess itself if none is close."""
-    plain = {slug: _plain(slug) for slug in slugs}
-    if guess in plain or not _plain(guess):
+    stems = {slug: _strip_common_words(slug) for slug in slugs}
+    if guess in stems or not _strip_common_words(guess):
         return guess
-    near = difflib.get_close_matches(_plain(guess), list(plain.values()), n=2, cutoff=0.85)
-    named = [slug for slug, each in plain.items() if near and each == near[0]]
-    return named[0] if len(named) == 1 else guess
+    close_stems = difflib.get_close_matches(_strip_common_words(guess), list(stems.values()), n=2, cutoff=0.85)
+    matches = [slug for slug, stem in stems.items() if close_stems and stem == close_stems[0]]
+    return matches[0] if len(matches) == 1 else guess
 
 
-def _plain(slug: str) -> str:
-    return "-".join(each for each in slug.split("-") if each not in COMMON)
+def _strip_common_words(slug: str) -> str:
+    return "-".join(word for word in slug.split("-") if word not in COMMON_WORDS)
 
 
-def _known(said: Answers) -> dict[str, dict[str, str]]:
+def _load_systems(answers: Answers) -> dict[str, dict[str, str]]:
     """Return the team and contact of the systems that are in the catalog."""
-    rows = System.objects.filter(slug__in=[each for each in (said.own, said.other) if each]).select_related("team")
+    rows = System.objects.filter(slug__in=[slug for slug in (answers.own, answers.other) if slug]).select_related(
+        "team"
+    )
     return {
-        each.slug: {"team": each.team.slug, **({"contact": each.team.contact} if each.team.contact else {})}
-        for each in rows
-        if each.team
+        system.slug: {"team": system.team.slug, **({"contact": system.team.contact} if system.team.contact else {})}
+        for system in rows
+        if system.team
     }
 
 
-def _target(document: dict[str, Any], before: DesignRecord | None) -> str:
+def _find_target_contract(document: dict[str, Any], before: DesignRecord | None) -> str:
     """Find the draft's contract that matches the file's, by its name or else as the only one with its protocol."""
     contracts = document.get("contracts", [])
     if before is None or not _has_one_contract(document):
         return ""
-    alike = [each.name or "" for each in before.contracts if each.protocol == contracts[0].get("protocol")]
-    return contracts[0]["name"] if contracts[0]["name"] in alike else alike[0] if len(alike) == 1 else ""
+    candidates = [
+        contract.name or "" for contract in before.contracts if contract.protocol == contracts[0].get("protocol")
+    ]
+    return contracts[0]["name"] if contracts[0]["name"] in candidates else candidates[0] if len(candidates) == 1 else ""
 
 
-def _with_answers(document: dict[str, Any], said: Answers, before: DesignRecord | None) -> dict[str, Any]:
-    made = dict(document)
-    overview = {"criticality": said.criticality, "impact_if_down": said.impact}
+def _apply_answers(document: dict[str, Any], answers: Answers, before: DesignRecord | None) -> dict[str, Any]:
+    updated = dict(document)
+    overview = {"criticality": answers.criticality, "impact_if_down": answers.impact}
     if before is None:
         # The form was prefilled with the purpose from the file, so its value replaces that purpose even if it is empty.
-        made["overview"] = {name: value for name, value in made.get("overview", {}).items() if name != "purpose"}
-        overview["purpose"] = said.purpose
-    for section, values in (("overview", overview), ("sla", {"rto": said.rto, "rpo": said.rpo})):
-        given = {name: value for name, value in values.items() if value}
-        made |= {section: {**made.get(section, {}), **given}} if given else {}
-    return updates.rename_contract(made, said.contract) if _has_one_contract(made) else made
+        updated["overview"] = {name: value for name, value in updated.get("overview", {}).items() if name != "purpose"}
+        overview["purpose"] = answers.purpose
+    for section, values in (("overview", overview), ("sla", {"rto": answers.rto, "rpo": answers.rpo})):
+        answered = {name: value for name, value in values.items() if value}
+        updated |= {section: {**updated.get(section, {}), **answered}} if answered else {}
+    return updates.rename_contract(updated, answers.contract) if _has_one_contract(updated) else updated
 
 
 def _has_one_contract(document: dict[str, Any]) -> bool:
     """Whether the document has one contract, apart from that of its webhooks."""
-    named = [each.get("name") for each in document.get("contracts", [])]
-    return any(named[:1]) and named[1:] in ([], [f"{named[0]}-webhooks"])
+    contract_names = [contract.get("name") for contract in document.get("contracts", [])]
+    return any(contract_names[:1]) and contract_names[1:] in ([], [f"{contract_names[0]}-webhooks"])
 
 
 # --- how it is shown --------------------------------------------------------------------------------------------------
@@ -291,7 +304,7 @@ class FileLines:
         with suppress(InvalidRecord):
             self._folder = Folder.from_upload(content, "")
 
-    def of(self, file: str) -> list[str]:
+    def get(self, file: str) -> list[str]:
         path = file if self._folder.main is None else self._folder.main
         if path in self._folder.files and path not in self._lines:
             with suppress(InvalidRecord):
@@ -315,26 +328,26 @@ class Reason:
         return self.count - len(self.lines)
 
 
-def reasons(notes: Iterable[Note], files: FileLines) -> list[Reason]:
+def group_by_reason(notes: Iterable[Note], files: FileLines) -> list[Reason]:
     """Group what was not imported by reason, each with its first lines from the file."""
     grouped: dict[tuple[str, str], list[tuple[str, int]]] = defaultdict(list)
     for note in notes:
         grouped[note.kind, note.text].append((note.file, note.line or 0))
     return [
-        Reason(text, kind, len(set(at)), tuple(_shown_lines(sorted(set(at)), files)))
-        for (kind, text), at in grouped.items()
+        Reason(text, kind, len(set(places)), tuple(_quote_lines(sorted(set(places)), files)))
+        for (kind, text), places in grouped.items()
     ]
 
 
-def _shown_lines(places: list[tuple[str, int]], files: FileLines) -> Iterator[tuple[int, str, str]]:
-    for file, number in places[:MAX_LINES_OF_A_REASON]:
-        lines = files.of(file)
+def _quote_lines(places: list[tuple[str, int]], files: FileLines) -> Iterator[tuple[int, str, str]]:
+    for file, number in places[:MAX_LINES_PER_REASON]:
+        lines = files.get(file)
         text = lines[number - 1].strip() if number and number <= len(lines) else ""
         yield number, text if len(text) <= MAX_LINE_LENGTH else f"{text[:MAX_LINE_LENGTH]}…", file
 
 
 @dataclass(frozen=True, slots=True)
-class Understood:
+class ImportedSection:
     """What was imported into one section of the record, in the order of the file."""
 
     section: str
@@ -345,28 +358,33 @@ class Understood:
     @property
     def guesses(self) -> tuple[Note, ...]:
         """Values that the user should check."""
-        return tuple(each for each in self.notes if each.kind == "guessed")
+        return tuple(note for note in self.notes if note.kind == "guessed")
 
 
-def understood(found: ImportResult, record: DesignRecord) -> list[Understood]:
+def list_imported_sections(parsed: ImportResult, record: DesignRecord) -> list[ImportedSection]:
     """Return the sections that the file contributes to, each with its content."""
     notes: dict[str, list[Note]] = defaultdict(list)
-    for note in found.understood:
+    for note in parsed.understood:
         notes[re.split(r"[.\[]", note.target_pointer, maxsplit=1)[0]].append(note)
     return [
-        Understood(each.section, each.label, each.names or _stated(record, each.section), tuple(notes[each.section]))
-        for each in progress.outline(record)
+        ImportedSection(
+            entry.section,
+            entry.label,
+            entry.names or _list_stated_fields(record, entry.section),
+            tuple(notes[entry.section]),
+        )
+        for entry in progress.build_outline(record)
     ]
 
 
-def _stated(record: DesignRecord, section: str) -> tuple[str, ...]:
+def _list_stated_fields(record: DesignRecord, section: str) -> tuple[str, ...]:
     """Return the stated fields of a section, unless the section is a list."""
     part = documents.dump(getattr(record, section))
     return tuple(labels.format_field(name) for name in part) if isinstance(part, dict) else ()
 
 
 @dataclass(frozen=True, slots=True)
-class Share:
+class SectionSummary:
     """A section with a short summary."""
 
     label: str
@@ -374,37 +392,44 @@ class Share:
     words: tuple[str, ...]
 
 
-def by_section(changes: Iterable[diff.Change]) -> list[Share]:
+def summarize_changes(changes: Iterable[diff.Change]) -> list[SectionSummary]:
     """Summarize the changes in each section. A field that changed in several items is listed once, with a count."""
     fields: dict[str, Counter[str]] = defaultdict(Counter)
     items: dict[str, list[str]] = defaultdict(list)
-    for each in changes:
-        name = each.label.rpartition(" › ")[2]
-        fields[each.section][name] += 0 if isinstance(each.after, dict) else 1
-        items[each.section] += [name] if isinstance(each.after, dict) else []
+    for change in changes:
+        name = change.label.rpartition(" › ")[2]
+        fields[change.section][name] += 0 if isinstance(change.after, dict) else 1
+        items[change.section] += [name] if isinstance(change.after, dict) else []
     return [
-        Share(labels.format_field(section), counts.total() + len(items[section]), _counted(counts, items[section]))
+        SectionSummary(
+            labels.format_field(section), counts.total() + len(items[section]), _format_counts(counts, items[section])
+        )
         for section, counts in fields.items()
     ]
 
 
-def _counted(fields: Counter[str], items: list[str]) -> tuple[str, ...]:
-    counted = [
+def _format_counts(fields: Counter[str], items: list[str]) -> tuple[str, ...]:
+    field_labels = [
         f"{word} ({count} times)" if count > 1 else word for word, count in fields.most_common(MAX_ITEMS) if count
     ]
-    named, more = ", ".join(items[:3]), len(items) - 3
-    return (*counted, *([f"{named} and {more} more" if more > 0 else named] if items else []))
+    first_items, hidden_count = ", ".join(items[:3]), len(items) - 3
+    return (
+        *field_labels,
+        *([f"{first_items} and {hidden_count} more" if hidden_count > 0 else first_items] if items else []),
+    )
 
 
-def missing(findings: Iterable[Finding], severity: Severity) -> list[Share]:
+def summarize_missing(findings: Iterable[Finding], severity: Severity) -> list[SectionSummary]:
     """Summarize what is still missing in each section."""
     grouped: dict[str, list[str]] = defaultdict(list)
-    for each in findings:
-        if each.severity == severity:
-            grouped[each.section].append(each.message)
+    for finding in findings:
+        if finding.severity == severity:
+            grouped[finding.section].append(finding.message)
     return [
-        Share(labels.format_field(section) or "The whole", len(words), tuple(dict.fromkeys(words))[:MAX_ITEMS])
-        for section, words in grouped.items()
+        SectionSummary(
+            labels.format_field(section) or "The whole", len(messages), tuple(dict.fromkeys(messages))[:MAX_ITEMS]
+        )
+        for section, messages in grouped.items()
     ]
 
 
@@ -417,12 +442,12 @@ class Line:
     notes: tuple[Note, ...]
 
 
-def with_notes(found: ImportResult, file: str, lines: list[str], first: int, last: int) -> list[Line]:
+def annotate_lines(parsed: ImportResult, file: str, lines: list[str], first: int, last: int) -> list[Line]:
     """The lines from `first` to `last`, each with its notes."""
     notes: dict[int | None, list[Note]] = defaultdict(list)
-    for each in (*found.understood, *found.left_out):
-        if each.file == file:
-            notes[each.line].append(each)
+    for note in (*parsed.understood, *parsed.left_out):
+        if note.file == file:
+            notes[note.line].append(note)
     return [
         Line(number, lines[number - 1][:1_000], tuple(notes[number][:MAX_ITEMS])) for number in range(first, last + 1)
     ]

@@ -10,9 +10,9 @@ from django.http import Http404, HttpResponse, QueryDict
 from django.shortcuts import redirect, render
 from django.urls import reverse
 
-from console.authoring.integrations import COUNTED_UP_TO
-from console.listings import INTEGRATIONS, MAX_CURSOR_LENGTH, ListQuery, plain
-from console.people import signed_in
+from console.authoring.integrations import MAX_COUNT
+from console.listings import INTEGRATIONS, MAX_CURSOR_LENGTH, ListQuery, clean_param
+from console.people import get_user
 from console.requests import PageRequest
 from registry import permissions, scoping
 from registry.errors import Invalid
@@ -21,132 +21,136 @@ from registry.record.findings import Problem
 from registry.services.authoring import labels
 from registry.services.authoring.labels import MAX_AT_ONCE, BulkOutcome
 
-MAX_NAMED = 10
-MAX_OFFERED = 500
+MAX_NAMES = 10
+MAX_CHOICES = 500
 
 
 @dataclass(frozen=True, slots=True)
-class Act:
+class BulkAction:
     """A bulk action: the label of its button, and the function that applies the typed value."""
 
     name: str
     verb: str
-    told: str
+    past_tense: str
     do: Callable[[list[int], QueryDict, Person], BulkOutcome]
 
 
-def _owner(keys: list[int], given: QueryDict, by: Person) -> BulkOutcome:
-    username = given.get("owner", "").strip()
+def _set_owner(keys: list[int], params: QueryDict, by: Person) -> BulkOutcome:
+    username = params.get("owner", "").strip()
     owner = scoping.select_people().filter(username=username.replace("\x00", "")).first() if username else None
     if username and owner is None:
         raise Invalid([Problem("owner", "is not a known user name", "Choose one of the list, or leave it empty.")])
     return labels.set_owner(keys, owner, by=by)
 
 
-ACTS = {
-    each.name: each
-    for each in (
-        Act("tag", "Tag", "tagged", lambda keys, given, by: labels.tag(keys, _typed(given), by=by)),
-        Act("untag", "Untag", "untagged", lambda keys, given, by: labels.untag(keys, given.getlist("tags"), by=by)),
-        Act("owner", "Set owner of", "assigned to that owner", _owner),
+ACTIONS = {
+    action.name: action
+    for action in (
+        BulkAction("tag", "Tag", "tagged", lambda keys, params, by: labels.tag(keys, _parse_tags(params), by=by)),
+        BulkAction(
+            "untag", "Untag", "untagged", lambda keys, params, by: labels.untag(keys, params.getlist("tags"), by=by)
+        ),
+        BulkAction("owner", "Set owner of", "assigned to that owner", _set_owner),
     )
 }
 
 
 def label(request: PageRequest) -> HttpResponse:
     """GET lists the selected integrations and asks for tags or an owner. POST changes exactly the listed ones."""
-    by = signed_in(request)
+    by = get_user(request)
     permissions.require_labeler(by)
-    given = request.POST if request.method == "POST" else request.GET
-    act = ACTS.get(given.get("act", ""))
-    if act is None:
+    params = request.POST if request.method == "POST" else request.GET
+    action = ACTIONS.get(params.get("act", ""))
+    if action is None:
         raise Http404("Unknown action.")
-    asked = ListQuery.of(INTEGRATIONS, QueryDict(given.get("query", "")))
-    keys = _keys(given, asked, by)
+    list_query = ListQuery.parse(INTEGRATIONS, QueryDict(params.get("query", "")))
+    keys = _select_keys(params, list_query, by)
     if request.method != "POST":
-        return _page(request, act, keys, asked)
+        return _render_page(request, action, keys, list_query)
     try:
-        outcome = act.do(keys, request.POST, by)
-    except Invalid as refused:
-        return _page(request, act, keys, asked, problem=refused.problems[0])
-    _say(request, act, outcome)
-    return redirect(f"{reverse('integrations')}?{asked.query or 'order=name'}")
+        outcome = action.do(keys, request.POST, by)
+    except Invalid as error:
+        return _render_page(request, action, keys, list_query, problem=error.problems[0])
+    _report_outcome(request, action, outcome)
+    return redirect(f"{reverse('integrations')}?{list_query.query or 'order=name'}")
 
 
 def tags(request: PageRequest) -> HttpResponse:
     """List all tags, each with its number of integrations."""
     uses = Tagging.objects.filter(tag=OuterRef("pk")).order_by("integration").values("integration")
-    found = Tag.objects.in_use().annotate(count=count_capped(uses, up_to=COUNTED_UP_TO))
-    page = paginate(found, order="slug", cursor=plain(request.GET.get("cursor", ""), max_length=MAX_CURSOR_LENGTH))
-    return render(request, "console/lists/tags.html", {"page": page, "counted_up_to": COUNTED_UP_TO})
+    used_tags = Tag.objects.in_use().annotate(count=count_capped(uses, up_to=MAX_COUNT))
+    page = paginate(
+        used_tags, order="slug", cursor=clean_param(request.GET.get("cursor", ""), max_length=MAX_CURSOR_LENGTH)
+    )
+    return render(request, "console/lists/tags.html", {"page": page, "counted_up_to": MAX_COUNT})
 
 
-def _keys(given: QueryDict, asked: ListQuery, by: Person) -> list[int]:
+def _select_keys(params: QueryDict, list_query: ListQuery, by: Person) -> list[int]:
     """Return the keys of the listed integrations, or of all found, or of the selected ones.
 
     At most `MAX_AT_ONCE + 1` keys are returned; the extra key means that there are too many.
     """
-    if shown := given.get("keys", ""):
-        return [int(each) for each in shown.split(",") if each.isascii() and each.isdigit() and len(each) < 18]
-    if "all" in given:
-        found = Integration.objects.listing(**asked.for_reader(by))
+    if listed_keys := params.get("keys", ""):
+        return [int(key) for key in listed_keys.split(",") if key.isascii() and key.isdigit() and len(key) < 18]
+    if "all" in params:
+        integrations = Integration.objects.listing(**list_query.to_arguments(by))
     else:
-        slugs = [each.replace("\x00", "") for each in given.getlist("chosen")]
-        found = Integration.objects.filter(slug__in=slugs[:MAX_AT_ONCE])
-    return list(found.order_by("name", "id").values_list("pk", flat=True)[: MAX_AT_ONCE + 1])
+        slugs = [slug.replace("\x00", "") for slug in params.getlist("chosen")]
+        integrations = Integration.objects.filter(slug__in=slugs[:MAX_AT_ONCE])
+    return list(integrations.order_by("name", "id").values_list("pk", flat=True)[: MAX_AT_ONCE + 1])
 
 
-def _page(
-    request: PageRequest, act: Act, keys: list[int], asked: ListQuery, *, problem: Problem | None = None
+def _render_page(
+    request: PageRequest, action: BulkAction, keys: list[int], list_query: ListQuery, *, problem: Problem | None = None
 ) -> HttpResponse:
     too_many = len(keys) > MAX_AT_ONCE
     rows = Integration.objects.filter(pk__in=[] if too_many else keys)
-    open_ones = rows.exclude(state=Integration.State.RETIRED)
-    count = open_ones.count()
+    changeable = rows.exclude(state=Integration.State.RETIRED)
+    count = changeable.count()
     context = {
-        "act": act,
-        "asked": asked,
+        "act": action,
+        "asked": list_query,
         "problem": problem,
         "too_many": too_many,
         "most": MAX_AT_ONCE,
         "keys": ",".join(map(str, keys[:MAX_AT_ONCE])),
         "count": count,
-        "named": open_ones.order_by("name", "id").only("name", "slug")[:MAX_NAMED],
-        "more": max(0, count - MAX_NAMED),
-        "refused": rows.filter(state=Integration.State.RETIRED).only("name", "slug")[:MAX_NAMED],
+        "named": changeable.order_by("name", "id").only("name", "slug")[:MAX_NAMES],
+        "more": max(0, count - MAX_NAMES),
+        "refused": rows.filter(state=Integration.State.RETIRED).only("name", "slug")[:MAX_NAMES],
         "refused_count": rows.count() - count,
         "typed": request.POST,
         "ticked": request.POST.getlist("tags"),
     }
     return render(
-        request, "console/lists/label.html", context | _offered(act, open_ones), status=400 if problem else 200
+        request, "console/lists/label.html", context | _list_choices(action, changeable), status=400 if problem else 200
     )
 
 
-def _offered(act: Act, rows: QuerySet[Integration]) -> dict[str, Any]:
+def _list_choices(action: BulkAction, rows: QuerySet[Integration]) -> dict[str, Any]:
     """Return the choices: all tags and users to add, or the tags that can be removed, with counts."""
-    if act.name == "owner":
+    if action.name == "owner":
         people = scoping.select_people().filter(is_active=True).order_by("username")
-        return {"people": people[:MAX_OFFERED]}
-    if act.name == "untag":
-        borne = Tag.objects.filter(taggings__integration__in=rows).annotate(count=Count("taggings"))
-        return {"tags": borne.order_by("slug")[:MAX_OFFERED]}
-    return {"tags": Tag.objects.in_use()[:MAX_OFFERED]}
+        return {"people": people[:MAX_CHOICES]}
+    if action.name == "untag":
+        used_tags = Tag.objects.filter(taggings__integration__in=rows).annotate(count=Count("taggings"))
+        return {"tags": used_tags.order_by("slug")[:MAX_CHOICES]}
+    return {"tags": Tag.objects.in_use()[:MAX_CHOICES]}
 
 
-def _typed(given: QueryDict) -> list[str]:
-    return given.get("tags", "").replace(",", " ").split()
+def _parse_tags(params: QueryDict) -> list[str]:
+    return params.get("tags", "").replace(",", " ").split()
 
 
-def _say(request: PageRequest, act: Act, outcome: BulkOutcome) -> None:
+def _report_outcome(request: PageRequest, action: BulkAction, outcome: BulkOutcome) -> None:
     """Report the result, with the names of integrations that could not be changed."""
-    many = "integration" if outcome.changed == 1 else "integrations"
-    said = f"{outcome.changed:,} {many} {act.told}."
+    noun = "integration" if outcome.changed == 1 else "integrations"
+    message = f"{outcome.changed:,} {noun} {action.past_tense}."
     if outcome.unchanged:
-        said += f" {outcome.unchanged:,} already had it."
-    messages.add_message(request, messages.SUCCESS if outcome.changed else messages.INFO, said)
+        message += f" {outcome.unchanged:,} already had it."
+    messages.add_message(request, messages.SUCCESS if outcome.changed else messages.INFO, message)
     if outcome.refused:
-        named = "; ".join(f"{each.name} {why}" for each, why in outcome.refused[:MAX_NAMED])
-        more = len(outcome.refused) - MAX_NAMED
-        rest = f"; and {more:,} more" if more > 0 else ""
-        messages.warning(request, f"{len(outcome.refused):,} not changed: {named}{rest}.")
+        details = "; ".join(f"{integration.name} {reason}" for integration, reason in outcome.refused[:MAX_NAMES])
+        hidden_count = len(outcome.refused) - MAX_NAMES
+        suffix = f"; and {hidden_count:,} more" if hidden_count > 0 else ""
+        messages.warning(request, f"{len(outcome.refused):,} not changed: {details}{suffix}.")

@@ -8,7 +8,7 @@ from django.shortcuts import redirect, render
 from django.views.decorators.http import require_http_methods
 
 from console import subject
-from console.people import signed_in
+from console.people import get_user
 from console.requests import PageRequest
 from registry import permissions
 from registry.errors import Invalid
@@ -19,67 +19,69 @@ from registry.services.authoring import lifecycle
 @require_http_methods(["GET", "HEAD", "POST"])
 def deprecate(request: PageRequest, slug: str) -> HttpResponse:
     """Show what deprecating does, and ask for a reason."""
-    integration = _to_change(request, slug)
+    integration = _get_changeable(request, slug)
     if request.method != "POST":
-        return _page(request, integration, "deprecate")
+        return _render_page(request, integration, "deprecate")
     try:
-        moved = lifecycle.deprecate(integration, by=signed_in(request), reason=request.POST.get("reason", ""))
-    except Invalid as refused:
-        return _page(request, integration, "deprecate", refused)
-    messages.success(request, f"{moved.name} is deprecated.")
+        updated = lifecycle.deprecate(integration, by=get_user(request), reason=request.POST.get("reason", ""))
+    except Invalid as error:
+        return _render_page(request, integration, "deprecate", error)
+    messages.success(request, f"{updated.name} is deprecated.")
     return redirect("integration", slug)
 
 
 @require_http_methods(["GET", "HEAD", "POST"])
 def retire(request: PageRequest, slug: str) -> HttpResponse:
     """Show what retiring does and who still uses the integration. Ask for a reason, or for an approver's decision."""
-    by, integration = signed_in(request), subject.find(slug)
+    by, integration = get_user(request), subject.find(slug)
     if integration.retirement_requested_at is not None:
-        return _requested(request, integration)
-    integration = _to_change(request, slug)
+        return _handle_retirement_request(request, integration)
+    integration = _get_changeable(request, slug)
     if request.method != "POST":
-        return _page(request, integration, "retire")
+        return _render_page(request, integration, "retire")
     try:
-        moved = lifecycle.retire(integration, by=by, reason=request.POST.get("reason", ""))
-    except Invalid as refused:
-        return _page(request, integration, "retire", refused)
-    if moved.state == Integration.State.RETIRED:
-        messages.success(request, f"{moved.name} is retired.")
+        updated = lifecycle.retire(integration, by=by, reason=request.POST.get("reason", ""))
+    except Invalid as error:
+        return _render_page(request, integration, "retire", error)
+    if updated.state == Integration.State.RETIRED:
+        messages.success(request, f"{updated.name} is retired.")
     else:
-        messages.success(request, f"Requested. {moved.name} is retired when an approver agrees.")
+        messages.success(request, f"Requested. {updated.name} is retired when an approver agrees.")
     return redirect("integration", slug)
 
 
-def _to_change(request: PageRequest, slug: str) -> Integration:
+def _get_changeable(request: PageRequest, slug: str) -> Integration:
     integration = subject.find(slug)
-    permissions.require_state_changer(signed_in(request), integration)
+    permissions.require_state_changer(get_user(request), integration)
     return integration
 
 
-def _requested(request: PageRequest, integration: Integration) -> HttpResponse:
+def _handle_retirement_request(request: PageRequest, integration: Integration) -> HttpResponse:
     """Let an approver agree to or decline a request to retire the integration."""
-    by, act = signed_in(request), request.POST.get("act", "")
-    if act == "agree":
+    by, action = get_user(request), request.POST.get("act", "")
+    if action == "agree":
         lifecycle.agree_to_retire(integration, by=by)
         messages.success(request, f"{integration.name} is retired.")
         return redirect("integration", integration.slug)
-    if act == "keep":
+    if action == "keep":
         lifecycle.decline_retirement(integration, by=by)
         messages.success(request, f"{integration.name} is not retired.")
         return redirect("integration", integration.slug)
-    return _page(request, integration, "retire")
+    return _render_page(request, integration, "retire")
 
 
-def _page(request: PageRequest, integration: Integration, act: str, problem: Invalid | None = None) -> HttpResponse:
-    by = signed_in(request)
+def _render_page(
+    request: PageRequest, integration: Integration, action: str, problem: Invalid | None = None
+) -> HttpResponse:
+    by = get_user(request)
     context: dict[str, Any] = {
         "integration": integration,
-        "act": act,
+        "act": action,
         "uses": lifecycle.list_uses(integration),
-        "is_requested": act == "retire" and integration.retirement_requested_at is not None,
+        "is_requested": action == "retire" and integration.retirement_requested_at is not None,
         "may_agree": permissions.may_agree_to_retire(by, integration),
         "is_own": by.pk == integration.retirement_requested_by_id,
-        "needs_second": act == "retire" and lifecycle.needs_second_person(integration),
+        "needs_second": action == "retire" and lifecycle.needs_second_person(integration),
         "reason": request.POST.get("reason", ""),
         "problem": problem,
     }

@@ -9,7 +9,7 @@ from django.views.decorators.http import require_http_methods
 
 from console.authoring import import_preview
 from console.authoring import imports as bringing
-from console.people import signed_in
+from console.people import get_user
 from console.requests import PageRequest
 from registry import importers, permissions, skeletons
 from registry.errors import Invalid
@@ -25,46 +25,52 @@ MAX_TO_COPY = 200
 @require_http_methods(["GET", "HEAD", "POST"])
 def new(request: PageRequest) -> HttpResponse:
     """Start from a file, a template, a copy, or an empty record."""
-    by = signed_in(request)
+    by = get_user(request)
     permissions.require_creator(by)
     if request.method != "POST":
         copy = request.GET.get("copy", "")
-        return _new_page(request, {"copy": copy, "start": "copy" if copy else "rest"})
+        return _render_page(request, {"copy": copy, "start": "copy" if copy else "rest"})
     if "bring" in request.POST:
-        brought = bringing.received(request)
-        return redirect("import-new", brought.upload.pk) if brought.upload else _new_page(request, {}, brought=brought)
-    return _begun(request)
-
-
-def _begun(request: PageRequest) -> HttpResponse:
-    typed = {name: request.POST.get(name, "").strip() for name in ("name", "slug", "project", "start", "copy")}
-    typed["slug"] = typed["slug"] or import_preview.suggested(typed["name"])
-    try:
-        made = integrations.create(
-            name=typed["name"],
-            slug=typed["slug"],
-            project=typed["project"],
-            document=_started(typed),
-            by=signed_in(request),
+        upload_result = bringing.receive_upload(request)
+        return (
+            redirect("import-new", upload_result.upload.pk)
+            if upload_result.upload
+            else _render_page(request, {}, upload_result=upload_result)
         )
-    except Invalid as invalid:
-        return _new_page(request, typed, {each.path.split(".")[0]: each for each in invalid.problems}, status=422)
-    messages.success(request, f"Draft 0.1 of {made.name} is open. Start with its purpose.")
-    return redirect("edit", made.slug, "overview")
+    return _create(request)
 
 
-def _started(typed: dict[str, str]) -> dict[str, Any]:
+def _create(request: PageRequest) -> HttpResponse:
+    values = {name: request.POST.get(name, "").strip() for name in ("name", "slug", "project", "start", "copy")}
+    values["slug"] = values["slug"] or import_preview.suggest_slug(values["name"])
+    try:
+        integration = integrations.create(
+            name=values["name"],
+            slug=values["slug"],
+            project=values["project"],
+            document=_build_initial_document(values),
+            by=get_user(request),
+        )
+    except Invalid as error:
+        return _render_page(
+            request, values, {problem.path.split(".")[0]: problem for problem in error.problems}, status=422
+        )
+    messages.success(request, f"Draft 0.1 of {integration.name} is open. Start with its purpose.")
+    return redirect("edit", integration.slug, "overview")
+
+
+def _build_initial_document(values: dict[str, str]) -> dict[str, Any]:
     """Return the initial document of a new integration."""
-    if typed["start"] in ("copy", "") and typed["copy"]:
-        return _copied(typed["copy"])
-    if typed["start"] == "copy" or typed["copy"]:
-        fix = "Choose the one to copy." if typed["start"] == "copy" else "Select “A copy”, or clear the menu."
+    if values["start"] in ("copy", "") and values["copy"]:
+        return _copy_document(values["copy"])
+    if values["start"] == "copy" or values["copy"]:
+        fix = "Choose the one to copy." if values["start"] == "copy" else "Select “A copy”, or clear the menu."
         raise Invalid([Problem("copy", "doesn't match the selected option", fix)])
-    chosen = skeletons.find_template(typed["start"])
-    return chosen.document(typed["slug"] or "integration") if chosen else {}
+    template = skeletons.find_template(values["start"])
+    return template.document(values["slug"] or "integration") if template else {}
 
 
-def _copied(slug: str) -> dict[str, Any]:
+def _copy_document(slug: str) -> dict[str, Any]:
     source = Integration.objects.select_related("current").filter(slug=slug.replace("\x00", "")).first()
     if source is None or source.current is None:
         raise Invalid([Problem("copy", "no longer exists", "Choose another one, or start from a template.")])
@@ -72,22 +78,22 @@ def _copied(slug: str) -> dict[str, Any]:
     return document
 
 
-def _new_page(
+def _render_page(
     request: PageRequest,
-    typed: dict[str, str],
+    values: dict[str, str],
     problems: dict[str, Problem] | None = None,
-    brought: bringing.Brought | None = None,
+    upload_result: bringing.UploadResult | None = None,
     *,
     status: int = 200,
 ) -> HttpResponse:
     others = list(Integration.objects.order_by("name").values_list("slug", "name")[: MAX_TO_COPY + 1])
     context = {
-        "typed": {"start": "rest", **typed},
+        "typed": {"start": "rest", **values},
         "problems": problems or {},
         "others": others,
         "is_copy_typed": len(others) > MAX_TO_COPY,
         "templates": skeletons.TEMPLATES,
         "formats": importers.IMPORTERS,
-        "brought": brought,
+        "brought": upload_result,
     }
-    return render(request, "console/authoring/edit_new.html", context, status=422 if brought else status)
+    return render(request, "console/authoring/edit_new.html", context, status=422 if upload_result else status)

@@ -22,7 +22,7 @@ class Heading:
     @property
     def worst(self) -> Severity | None:
         """The highest severity of the findings."""
-        return min((each.severity for each in self.findings), key=_WORST_FIRST.index, default=None)
+        return min((finding.severity for finding in self.findings), key=_WORST_FIRST.index, default=None)
 
 
 # Number, title, anchor, and the sections of the record that belong to the heading.
@@ -37,7 +37,7 @@ _CHAPTERS = (
     ("7", "Monitoring & alerting", "monitoring", ("monitoring",)),
     ("", "Approval", "approval", ()),
 )
-_BELOW: dict[str, tuple[tuple[str, str, str, tuple[str, ...]], ...]] = {
+_SUBHEADINGS: dict[str, tuple[tuple[str, str, str, tuple[str, ...]], ...]] = {
     "events": (
         ("4.1", "Event schemas", "event-schemas", ("events",)),
         ("4.2", "Topics / queues", "topics", ("topics",)),
@@ -61,32 +61,34 @@ _BELOW: dict[str, tuple[tuple[str, str, str, tuple[str, ...]], ...]] = {
 }
 
 
-def of(record: DesignRecord, findings: Sequence[Finding]) -> list[Heading]:
+def build(record: DesignRecord, findings: Sequence[Finding]) -> list[Heading]:
     """Return the table of contents of a record, with the findings of each section."""
     return [
-        Heading(number, title, anchor, _within(sections, findings), _below(anchor, record, findings))
+        Heading(
+            number, title, anchor, _filter_findings(sections, findings), _build_subheadings(anchor, record, findings)
+        )
         for number, title, anchor, sections in _CHAPTERS
     ]
 
 
-def anchor_of(path: str) -> str:
+def find_anchor(path: str) -> str:
     """Return the anchor in the document of the section that a pointer belongs to."""
     section = path.split(".")[0].split("[")[0]
-    headings = (*_CHAPTERS, *(each for below in _BELOW.values() for each in below))
+    headings = (*_CHAPTERS, *(heading for subheadings in _SUBHEADINGS.values() for heading in subheadings))
     return next((anchor for _, _, anchor, sections in headings if section in sections), "")
 
 
-def _below(chapter: str, record: DesignRecord, findings: Sequence[Finding]) -> tuple[Heading, ...]:
+def _build_subheadings(chapter: str, record: DesignRecord, findings: Sequence[Finding]) -> tuple[Heading, ...]:
     if chapter == "contracts":
         return tuple(
-            Heading(f"3.{place}", contract.name or "Unnamed contract", f"contract-{place}")
-            for place, contract in enumerate(record.contracts, start=1)
+            Heading(f"3.{position}", contract.name or "Unnamed contract", f"contract-{position}")
+            for position, contract in enumerate(record.contracts, start=1)
         )
     return tuple(
-        Heading(number, title, anchor, _within(sections, findings))
-        for number, title, anchor, sections in _BELOW.get(chapter, ())
+        Heading(number, title, anchor, _filter_findings(sections, findings))
+        for number, title, anchor, sections in _SUBHEADINGS.get(chapter, ())
     )
 
 
-def _within(sections: Iterable[str], findings: Iterable[Finding]) -> tuple[Finding, ...]:
-    return tuple(each for each in findings if each.section in sections)
+def _filter_findings(sections: Iterable[str], findings: Iterable[Finding]) -> tuple[Finding, ...]:
+    return tuple(finding for finding in findings if finding.section in sections)

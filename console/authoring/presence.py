@@ -17,9 +17,9 @@ from registry.record import SECTIONS
 
 log = logging.getLogger("console.presence")
 
-GONE_AFTER_SECONDS = 30
-MAX_SHOWN = 8
-_PATIENCE_SECONDS = 0.3
+EXPIRY_SECONDS = 30
+MAX_VISITORS = 8
+_TIMEOUT_SECONDS = 0.3
 
 
 @dataclass(frozen=True, slots=True)
@@ -32,33 +32,33 @@ class Visitor:
     @property
     def place(self) -> str:
         """The display name of the section."""
-        return fields.section_spec(self.section).label if self.section in SECTIONS else "YAML"
+        return fields.get_section_spec(self.section).label if self.section in SECTIONS else "YAML"
 
 
 def arrive(draft: Revision, section: str, person: Person) -> list[Visitor]:
     """Record that this user is in this section, and return the other users in the draft, the nearest sections first."""
     key, now = f"registry:presence:{draft.pk}", time.time()
-    me = json.dumps([person.pk, person.name, section])
+    member = json.dumps([person.pk, person.name, section])
     try:
-        with _client(settings.REDIS_URL).pipeline(transaction=False) as pipe:
-            pipe.zadd(key, {me: now})
-            pipe.zremrangebyscore(key, 0, now - GONE_AFTER_SECONDS)
-            pipe.expire(key, GONE_AFTER_SECONDS)
-            pipe.zrevrange(key, 0, MAX_SHOWN * 4)
-            seen = [json.loads(each) for each in pipe.execute()[-1]]
+        with _get_client(settings.REDIS_URL).pipeline(transaction=False) as pipe:
+            pipe.zadd(key, {member: now})
+            pipe.zremrangebyscore(key, 0, now - EXPIRY_SECONDS)
+            pipe.expire(key, EXPIRY_SECONDS)
+            pipe.zrevrange(key, 0, MAX_VISITORS * 4)
+            members = [json.loads(raw) for raw in pipe.execute()[-1]]
     except redis.RedisError:
         log.warning("who else is in the draft is not known: Valkey does not answer")
         return []
     others: dict[int, Visitor] = {}
-    for key_of, name, place in seen:
-        if key_of != person.pk:
-            others.setdefault(key_of, Visitor(name, place))
-    return sorted(others.values(), key=lambda each: each.section != section)[:MAX_SHOWN]
+    for person_id, name, their_section in members:
+        if person_id != person.pk:
+            others.setdefault(person_id, Visitor(name, their_section))
+    return sorted(others.values(), key=lambda visitor: visitor.section != section)[:MAX_VISITORS]
 
 
 @functools.cache
-def _client(url: str) -> redis.Redis:
-    once = Retry(NoBackoff(), retries=0)
+def _get_client(url: str) -> redis.Redis:
+    no_retry = Retry(NoBackoff(), retries=0)
     return redis.Redis.from_url(
-        url, socket_connect_timeout=_PATIENCE_SECONDS, socket_timeout=_PATIENCE_SECONDS, retry=once
+        url, socket_connect_timeout=_TIMEOUT_SECONDS, socket_timeout=_TIMEOUT_SECONDS, retry=no_retry
     )

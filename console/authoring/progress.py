@@ -14,20 +14,20 @@ from registry.record.findings import Finding, Severity
 from registry.rules.completeness import REQUIREMENTS
 from registry.services.authoring import revisions
 
-COMPLETENESS = frozenset(each.code for each in REQUIREMENTS)
+COMPLETENESS = frozenset(rule.code for rule in REQUIREMENTS)
 _WORST_FIRST = ("problem", "error", "warning", "hint")
 _NAMES = {"problem": "value that cannot be kept", "error": "error", "warning": "warning", "hint": "suggestion"}
 _ICONS = {"problem": "error"}
 
 
 @dataclass(frozen=True, slots=True)
-class Entry:
+class NavEntry:
     """One section in the editor's navigation."""
 
     section: str
     label: str
     url: str
-    is_here: bool
+    is_current: bool
     stated: int
     missing: int
     errors: int
@@ -54,32 +54,45 @@ class Entry:
         return "complete" if self.stated else "empty"
 
 
-def rail(integration: Integration, record: DesignRecord, findings: Sequence[Finding], here: str) -> list[Entry]:
+def build_navigation(
+    integration: Integration, record: DesignRecord, findings: Sequence[Finding], current_section: str
+) -> list[NavEntry]:
     """Return the sections in the order of the document, each with how complete it is."""
-    return [_entry(integration, record, [f for f in findings if f.section == each], each, here) for each in SECTIONS]
+    return [
+        _build_entry(
+            integration,
+            record,
+            [finding for finding in findings if finding.section == section],
+            section,
+            current_section,
+        )
+        for section in SECTIONS
+    ]
 
 
-def _entry(integration: Integration, record: DesignRecord, findings: list[Finding], section: str, here: str) -> Entry:
-    severities = [each.severity for each in findings]
-    return Entry(
+def _build_entry(
+    integration: Integration, record: DesignRecord, findings: list[Finding], section: str, current_section: str
+) -> NavEntry:
+    severities = [finding.severity for finding in findings]
+    return NavEntry(
         section,
-        fields.section_spec(section).label,
+        fields.get_section_spec(section).label,
         reverse("edit", args=[integration.slug, section]),
-        section == here,
-        _count(documents.dump(getattr(record, section))),
-        sum(each.code in COMPLETENESS and each.severity != Severity.HINT for each in findings),
+        section == current_section,
+        _count_values(documents.dump(getattr(record, section))),
+        sum(finding.code in COMPLETENESS and finding.severity != Severity.HINT for finding in findings),
         severities.count(Severity.ERROR),
         severities.count(Severity.WARNING),
         severities.count(Severity.HINT),
     )
 
 
-def _count(value: Any) -> int:
+def _count_values(value: Any) -> int:
     """Count the stated values in plain data. A list of scalars counts as one."""
     if isinstance(value, dict):
-        return sum(_count(each) for each in value.values())
+        return sum(_count_values(child) for child in value.values())
     if isinstance(value, list) and value and isinstance(value[0], dict):
-        return sum(_count(each) for each in value)
+        return sum(_count_values(child) for child in value)
     return 0 if value in (None, "", []) else 1
 
 
@@ -97,38 +110,42 @@ class Remark:
         return _ICONS.get(self.severity, self.severity)
 
 
-def summary(form: fields.Field) -> list[Remark]:
+def list_remarks(form: fields.Field) -> list[Remark]:
     """Return all problems and findings of the section, the most severe first."""
-    remarks = [each for field, above in fields.labels_of(form) for each in _remarks(field, above)]
-    return sorted(remarks, key=lambda each: _WORST_FIRST.index(each.severity))
+    remarks = [
+        remark
+        for field, parent_labels in fields.walk_with_labels(form)
+        for remark in _build_remarks(field, parent_labels)
+    ]
+    return sorted(remarks, key=lambda remark: _WORST_FIRST.index(remark.severity))
 
 
-def _remarks(field: fields.Field, above: tuple[str, ...]) -> Iterator[Remark]:
-    place = "".join(f"{each}: " for each in above[:1])
+def _build_remarks(field: fields.Field, parent_labels: tuple[str, ...]) -> Iterator[Remark]:
+    prefix = "".join(f"{label}: " for label in parent_labels[:1])
     if field.problem:
-        yield Remark("problem", field.id, f"{place}{field.label} {field.problem.message}.")
-    for each in field.findings:
-        yield Remark(each.severity, field.id, f"{place}{each.message}")
+        yield Remark("problem", field.id, f"{prefix}{field.label} {field.problem.message}.")
+    for finding in field.findings:
+        yield Remark(finding.severity, field.id, f"{prefix}{finding.message}")
 
 
-def tally(remarks: Sequence[Remark]) -> list[Remark]:
+def count_by_severity(remarks: Sequence[Remark]) -> list[Remark]:
     """Return the number of remarks of each severity, in words."""
-    counts = {each: sum(remark.severity == each for remark in remarks) for each in _WORST_FIRST}
-    return [Remark(each, "", _counted(count, _NAMES[each])) for each, count in counts.items() if count]
+    counts = {severity: sum(remark.severity == severity for remark in remarks) for severity in _WORST_FIRST}
+    return [Remark(severity, "", _format_count(count, _NAMES[severity])) for severity, count in counts.items() if count]
 
 
-def _counted(count: int, what: str) -> str:
-    noun, _, rest = what.partition(" ")
+def _format_count(count: int, phrase: str) -> str:
+    noun, _, rest = phrase.partition(" ")
     return f"{count} {noun}{'' if count == 1 else 's'}{' ' if rest else ''}{rest}"
 
 
-def writers(work: saving.Work) -> str:
+def name_other_writers(work: saving.SaveRequest) -> str:
     """Name the users who saved in the meantime, as the subject of a sentence."""
     names = revisions.list_other_editors(work.draft, work.base.etag, exclude=work.by, section=work.section)
     return " and ".join(filter(None, [", ".join(names[:-1]), *names[-1:]])) or "You, in another window,"
 
 
-def field_url(integration: Integration, path: str) -> str:
+def build_field_url(integration: Integration, path: str) -> str:
     """Return the editor's address for the field at `path`. The section's page then finds the element."""
     section = path.split(".")[0].split("[")[0]
     if section not in SECTIONS:
@@ -137,7 +154,7 @@ def field_url(integration: Integration, path: str) -> str:
 
 
 @dataclass(frozen=True, slots=True)
-class Line:
+class SectionOutline:
     """A short summary of one section: the number of stated fields, and the names of its items."""
 
     section: str
@@ -146,12 +163,12 @@ class Line:
     names: tuple[str, ...]
 
 
-def outline(record: DesignRecord) -> list[Line]:
+def build_outline(record: DesignRecord) -> list[SectionOutline]:
     """Summarize the stated sections of a record for a first-time reader."""
-    return [line for section in SECTIONS if (line := _line(section, getattr(record, section))).stated]
+    return [line for section in SECTIONS if (line := _outline_section(section, getattr(record, section))).stated]
 
 
-def _line(section: str, value: Any) -> Line:
+def _outline_section(section: str, value: Any) -> SectionOutline:
     items = value if isinstance(value, tuple) else ()
-    names = tuple(each.item_key for each in items if each.item_key)
-    return Line(section, fields.section_spec(section).label, _count(documents.dump(value)), names)
+    names = tuple(part.item_key for part in items if part.item_key)
+    return SectionOutline(section, fields.get_section_spec(section).label, _count_values(documents.dump(value)), names)

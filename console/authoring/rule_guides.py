@@ -49,61 +49,70 @@ class Guide:
 
 
 @functools.cache
-def guide(code: str) -> Guide:
+def get_guide(code: str) -> Guide:
     """Return the help page of a rule. It is parsed from the rule's docstring, which has the order: reason, example,
     fix.
     """
     rule = RULES[code]
-    why, middle, *rest = rule.help.split("\n\n")
-    examples = tuple(_examples(middle))
+    reason, middle, *rest = rule.help.split("\n\n")
+    examples = tuple(_parse_examples(middle))
     is_across = rule in CROSS_RULES
-    places = tuple(place for name in rule.part.split(", ") for place in places_of(name))
+    paths = tuple(path for name in rule.part.split(", ") for path in get_paths(name))
     return Guide(
-        rule, why, "" if examples else middle, examples, "\n\n".join(rest), places, _group(places, is_across), is_across
+        rule,
+        reason,
+        "" if examples else middle,
+        examples,
+        "\n\n".join(rest),
+        paths,
+        _name_group(paths, is_across),
+        is_across,
     )
 
 
 @functools.cache
-def groups() -> dict[str, tuple[Guide, ...]]:
+def group_guides() -> dict[str, tuple[Guide, ...]]:
     """Return all rules by topic, in the order of the document."""
-    order = list(_every_place())
-    guides = sorted(map(guide, RULES), key=lambda each: (not each.is_across, order.index(each.rule.part.split(",")[0])))
-    names = dict.fromkeys(each.group for each in guides)
-    return {name: tuple(each for each in guides if each.group == name) for name in names}
+    order = list(_map_part_paths())
+    guides = sorted(
+        map(get_guide, RULES), key=lambda guide: (not guide.is_across, order.index(guide.rule.part.split(",")[0]))
+    )
+    names = dict.fromkeys(guide.group for guide in guides)
+    return {name: tuple(guide for guide in guides if guide.group == name) for name in names}
 
 
-def searched(words: str, severity: str) -> dict[str, tuple[Guide, ...]]:
+def search(query: str, severity: str) -> dict[str, tuple[Guide, ...]]:
     """Return the rules that contain every word and have this severity, by topic. Empty strings match all rules."""
-    asked = words.lower().split()
-    found = {
+    words = query.lower().split()
+    matches = {
         name: tuple(
-            each
-            for each in guides
-            if severity in ("", each.rule.severity) and all(word in _text(each) for word in asked)
+            guide
+            for guide in guides
+            if severity in ("", guide.rule.severity) and all(word in _build_search_text(guide) for word in words)
         )
-        for name, guides in groups().items()
+        for name, guides in group_guides().items()
     }
-    return {name: guides for name, guides in found.items() if guides}
+    return {name: guides for name, guides in matches.items() if guides}
 
 
-def related(of: Guide) -> list[Guide]:
+def list_related(guide: Guide) -> list[Guide]:
     """Other rules about the same part."""
-    return [each for each in groups()[of.group] if each.rule.part == of.rule.part and each is not of]
+    return [other for other in group_guides()[guide.group] if other.rule.part == guide.rule.part and other is not guide]
 
 
-def _text(each: Guide) -> str:
-    return f"{each.rule.code} {each.rule.title} {each.rule.help}".lower()
+def _build_search_text(guide: Guide) -> str:
+    return f"{guide.rule.code} {guide.rule.title} {guide.rule.help}".lower()
 
 
-def _examples(text: str) -> Iterator[Example]:
+def _parse_examples(text: str) -> Iterator[Example]:
     for kind, bad, good in _EXAMPLE.findall(text) if text.startswith(("Bad: ", "Example: ")) else ():
         yield Example(bad, good, kind == "Bad")
 
 
-def _group(places: tuple[str, ...], is_across: bool) -> str:
+def _name_group(paths: tuple[str, ...], is_across: bool) -> str:
     if is_across:
         return ACROSS_INTEGRATIONS
-    section, _, below = (places[0] if places else "").partition(".")
+    section, _, below = (paths[0] if paths else "").partition(".")
     if not section:
         return WHOLE_RECORD
     title = labels.format_field(section.removesuffix("[]"))
@@ -112,12 +121,12 @@ def _group(places: tuple[str, ...], is_across: bool) -> str:
 
 
 @functools.cache
-def _every_place() -> dict[str, list[str]]:
+def _map_part_paths() -> dict[str, list[str]]:
     """Return the paths of each part in a record, as pointers with empty brackets, in the order of the document."""
-    found: dict[str, list[str]] = {}
+    paths: dict[str, list[str]] = {}
     for pointer, part in _walk("", DesignRecord):
-        found.setdefault(part.__name__, []).append(pointer)
-    return found
+        paths.setdefault(part.__name__, []).append(pointer)
+    return paths
 
 
 def _walk(pointer: str, part: type[Part]) -> Iterator[tuple[str, type[Part]]]:
@@ -128,6 +137,6 @@ def _walk(pointer: str, part: type[Part]) -> Iterator[tuple[str, type[Part]]]:
             yield from _walk(pointers.join(pointer, name) + ("[]" if info.default == () else ""), inner)
 
 
-def places_of(part: str) -> list[str]:
+def get_paths(part: str) -> list[str]:
     """Return the paths at which parts of this type occur in a record."""
-    return _every_place().get(part, [])
+    return _map_part_paths().get(part, [])

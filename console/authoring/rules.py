@@ -10,21 +10,21 @@ from registry.record.findings import Severity
 from registry.rules import RULES
 
 MAX_LENGTH = 100
-MAX_FOUND = 20
-COUNTED_UP_TO = 1_000
+MAX_INTEGRATIONS = 20
+MAX_COUNT = 1_000
 
 
 def rules(request: PageRequest) -> HttpResponse:
     """Show all rules, or those that match a search."""
-    words, severity = (request.GET.get(name, "").replace("\x00", "").strip()[:MAX_LENGTH] for name in ("q", "severity"))
-    found = rule_guides.searched(words, severity)
+    query, severity = (request.GET.get(name, "").replace("\x00", "").strip()[:MAX_LENGTH] for name in ("q", "severity"))
+    groups = rule_guides.search(query, severity)
     context = {
-        "groups": found,
-        "words": words,
+        "groups": groups,
+        "words": query,
         "severity": severity,
-        "severities": [str(each) for each in Severity],
-        "count": sum(map(len, found.values())),
-        "is_filtered": bool(words or severity),
+        "severities": [str(level) for level in Severity],
+        "count": sum(map(len, groups.values())),
+        "is_filtered": bool(query or severity),
     }
     return render(request, "console/authoring/rules.html", context)
 
@@ -33,15 +33,15 @@ def rule(request: PageRequest, code: str) -> HttpResponse:
     """Show why a rule exists, how to fix its findings, and its findings in the latest survey."""
     if code not in RULES:
         raise Http404(f"There is no rule {code!r}.")
-    guide = rule_guides.guide(code)
+    guide = rule_guides.get_guide(code)
     surveyed = Integration.objects.filter(pk__in=SurveyFinding.objects.filter(code=code).values("integration"))
-    found = surveyed if guide.is_surveyed else Integration.objects.with_finding(code)
+    integrations = surveyed if guide.is_surveyed else Integration.objects.with_finding(code)
     context = {
         "guide": guide,
         "rule": guide.rule,
-        "related": rule_guides.related(guide),
-        "found": found.order_by("name", "id")[:MAX_FOUND],
-        "count": found[: COUNTED_UP_TO + 1].count(),
-        "counted_up_to": COUNTED_UP_TO,
+        "related": rule_guides.list_related(guide),
+        "found": integrations.order_by("name", "id")[:MAX_INTEGRATIONS],
+        "count": integrations[: MAX_COUNT + 1].count(),
+        "counted_up_to": MAX_COUNT,
     }
     return render(request, "console/authoring/rule.html", context)

@@ -43,9 +43,9 @@ class Base:
         return seal([self.etag, self.document])
 
     @classmethod
-    def of(cls, draft: Revision, section: str = "") -> "Base":
+    def from_draft(cls, draft: Revision, section: str = "") -> "Base":
         """Return a draft as saved, or only one section of it."""
-        return cls(draft.etag, _part(documents.dump(draft.record), section))
+        return cls(draft.etag, _extract_section(documents.dump(draft.record), section))
 
     @classmethod
     def opened(cls, text: str) -> "Base | None":
@@ -57,7 +57,7 @@ class Base:
 
 
 @dataclass(frozen=True, slots=True)
-class Work:
+class SaveRequest:
     """A requested change to a draft: the new content of one section, or of the whole document if `section` is empty."""
 
     draft: Revision
@@ -68,21 +68,21 @@ class Work:
 
 
 @dataclass(frozen=True, slots=True)
-class Saved:
+class SaveResult:
     """The saved draft, and whether it was merged with changes by others."""
 
     revision: Revision
     was_merged: bool = False
 
 
-class Busy(Conflict):
+class DraftBusy(Conflict):
     """Others saved the draft during each attempt to save."""
 
 
-class Clash(Exception):
+class EditConflict(Exception):
     """Both sides changed the same fields, so the user has to choose."""
 
-    def __init__(self, work: Work, theirs: Base, merged: MergeResult) -> None:
+    def __init__(self, work: SaveRequest, theirs: Base, merged: MergeResult) -> None:
         super().__init__("both sides changed the same fields")
         self.work = work
         self.theirs = theirs
@@ -95,35 +95,35 @@ class Clash(Exception):
         return seal([base.etag, theirs.etag, base.document, self.work.document, theirs.document])
 
 
-def save(work: Work) -> Saved:
+def save(work: SaveRequest) -> SaveResult:
     """Save the change, merged with changes of others. Raises Clash if both sides changed the same fields."""
     etag, document, was_merged = work.base.etag, work.document, False
     for _ in range(MAX_MERGES):
         try:
-            return Saved(_write(work, document, etag), was_merged)
-        except Stale as stale:
-            theirs = Base(stale.current_etag, _part(stale.current_document, work.section))
+            return SaveResult(_write(work, document, etag), was_merged)
+        except Stale as error:
+            theirs = Base(error.current_etag, _extract_section(error.current_document, work.section))
             merged = _merge(work.base.document, work.document, theirs.document)
             if merged.conflicts:
-                raise Clash(work, theirs, merged) from None
+                raise EditConflict(work, theirs, merged) from None
             etag, document, was_merged = theirs.etag, documents.dump(merged.record), True
-    raise Busy("Others are saving this record right now.", "Save again in a moment.")
+    raise DraftBusy("Others are saving this record right now.", "Save again in a moment.")
 
 
-def reopened(draft: Revision, section: str, sealed: str, *, by: Person) -> Clash | None:
+def unseal_conflict(draft: Revision, section: str, sealed: str, *, by: Person) -> EditConflict | None:
     """Return the conflict from the form field in which it was kept while the user chose."""
     match unseal(sealed):
-        case [str(old), str(etag), dict(base), dict(mine), dict(theirs)]:
-            work = Work(draft, section, Base(old, base), mine, by)
-            return Clash(work, Base(etag, theirs), _merge(base, mine, theirs))
+        case [str(base_etag), str(etag), dict(base), dict(mine), dict(theirs)]:
+            work = SaveRequest(draft, section, Base(base_etag, base), mine, by)
+            return EditConflict(work, Base(etag, theirs), _merge(base, mine, theirs))
     return None
 
 
-def settled(clash: Clash, take: Mapping[str, Side]) -> Work:
+def resolve_conflict(conflict: EditConflict, take: Mapping[str, Side]) -> SaveRequest:
     """Return what to save after the user has chosen a side for every field."""
-    work = clash.work
-    record = _merge(work.base.document, work.document, clash.theirs.document, take).record
-    return Work(work.draft, work.section, clash.theirs, documents.dump(record), work.by)
+    work = conflict.work
+    record = _merge(work.base.document, work.document, conflict.theirs.document, take).record
+    return SaveRequest(work.draft, work.section, conflict.theirs, documents.dump(record), work.by)
 
 
 def _merge(
@@ -132,13 +132,13 @@ def _merge(
     return merge(documents.parse(base), documents.parse(mine), documents.parse(theirs), take=take)
 
 
-def _part(document: dict[str, Any], section: str) -> dict[str, Any]:
+def _extract_section(document: dict[str, Any], section: str) -> dict[str, Any]:
     if not section:
         return document
     return {section: document[section]} if section in document else {}
 
 
-def _write(work: Work, document: dict[str, Any], etag: str) -> Revision:
+def _write(work: SaveRequest, document: dict[str, Any], etag: str) -> Revision:
     if not work.section:
         return revisions.save(work.draft, document, by=work.by, if_match=etag)
     value = document.get(work.section)

@@ -11,12 +11,12 @@ from registry.diff import compare
 from registry.models import Integration, Release, Review, Revision, SignOff
 from registry.services.authoring import verdicts
 
-UNREAD = ("document", "section_hashes", "findings", "justifications", "requirement")
+DEFERRED_FIELDS = ("document", "section_hashes", "findings", "justifications", "requirement")
 """Fields of a review that its history does not need."""
 
 
 @dataclass(frozen=True, slots=True)
-class Size:
+class ChangeSize:
     """The size of the difference from the previous revision."""
 
     fields: int
@@ -34,7 +34,7 @@ class Round:
 
 
 @dataclass(frozen=True, slots=True)
-class Served:
+class ServingPeriod:
     """Where and since when a revision's settings are or were served."""
 
     environment: str
@@ -50,59 +50,59 @@ class Entry:
 
     revision: Revision
     previous: str
-    size: Size | None
+    size: ChangeSize | None
     rounds: tuple[Round, ...]
-    served: tuple[Served, ...]
+    served: tuple[ServingPeriod, ...]
 
 
-def entries(integration: Integration, revisions: Sequence[Revision]) -> list[Entry]:
+def build_entries(integration: Integration, revisions: Sequence[Revision]) -> list[Entry]:
     """Return the history of these revisions. Their reviews and signatures must be prefetched."""
-    served = _served(integration, revisions)
+    served = _load_serving_periods(integration, revisions)
     return [
         Entry(
-            each,
-            each.based_on.version if each.based_on else "",
-            _size(integration, each),
-            tuple(_rounds(each)),
-            tuple(served[each.pk]),
+            revision,
+            revision.based_on.version if revision.based_on else "",
+            _measure_change(integration, revision),
+            tuple(_build_rounds(revision)),
+            tuple(served[revision.pk]),
         )
-        for each in revisions
+        for revision in revisions
     ]
 
 
-def _rounds(revision: Revision) -> Iterable[Round]:
-    for review in sorted(revision.reviews.all(), key=lambda each: each.round):
+def _build_rounds(revision: Revision) -> Iterable[Round]:
+    for review in sorted(revision.reviews.all(), key=lambda review: review.round):
         has_own_text = review.state in (Review.State.WITHDRAWN, Review.State.CHANGES_REQUESTED)
         yield Round(review, tuple(review.sign_offs.all()), has_own_text)
 
 
-def _size(integration: Integration, revision: Revision) -> Size | None:
+def _measure_change(integration: Integration, revision: Revision) -> ChangeSize | None:
     """Return the size recorded in the latest round, or None if it has none. For a draft, compute the size."""
     current = integration.current
     if revision.state == Revision.State.DRAFT and current is not None and current.pk == revision.pk:
         base = integration.in_force
         changes = compare(base.record if base else None, current.record)
         verdict = verdicts.judge_draft(base, current)
-        return Size(sum(each.kind != "reformatted" for each in changes), verdict.name)
-    last = max(revision.reviews.all(), key=lambda each: each.round, default=None)
+        return ChangeSize(sum(change.kind != "reformatted" for change in changes), verdict.name)
+    last = max(revision.reviews.all(), key=lambda review: review.round, default=None)
     if last is None or last.changed_fields is None:
         return None
     if last.is_breaking:
-        return Size(last.changed_fields, "breaking")
-    return Size(last.changed_fields, "not_compared" if last.is_fully_compared is False else "harmless")
+        return ChangeSize(last.changed_fields, "breaking")
+    return ChangeSize(last.changed_fields, "not_compared" if last.is_fully_compared is False else "harmless")
 
 
-def _served(integration: Integration, revisions: Sequence[Revision]) -> dict[int, list[Served]]:
-    now = set(Release.objects.filter(integration=integration).in_force().values_list("number", "environment"))
+def _load_serving_periods(integration: Integration, revisions: Sequence[Revision]) -> dict[int, list[ServingPeriod]]:
+    in_force = set(Release.objects.filter(integration=integration).in_force().values_list("number", "environment"))
     rows = (
-        Release.objects.filter(revision__in=[each.pk for each in revisions])
+        Release.objects.filter(revision__in=[revision.pk for revision in revisions])
         .order_by("environment__position", "environment__slug")
         .values("revision", "environment", "environment__name")
         .annotate(since=Min("released_at"), newest=Max("number"), times=Count("id"))
     )
-    found: defaultdict[int, list[Served]] = defaultdict(list)
+    periods: defaultdict[int, list[ServingPeriod]] = defaultdict(list)
     for row in rows:
-        is_now = (row["newest"], row["environment"]) in now
-        served = Served(row["environment__name"], row["since"], row["newest"], row["times"], is_now)
-        found[row["revision"]].append(served)
-    return found
+        is_now = (row["newest"], row["environment"]) in in_force
+        period = ServingPeriod(row["environment__name"], row["since"], row["newest"], row["times"], is_now)
+        periods[row["revision"]].append(period)
+    return periods

@@ -11,8 +11,15 @@ from django.views.decorators.http import require_http_methods
 
 from console.authoring import presence, progress, saving, yaml_marks
 from console.authoring.autosave import YAML
-from console.authoring.editor import INCOMPLETE, SETTLED, choice, clash_page, desk, no_draft
-from console.people import signed_in
+from console.authoring.editor import (
+    INCOMPLETE,
+    SETTLED,
+    load_draft,
+    parse_chosen_sides,
+    render_conflict_page,
+    render_no_draft,
+)
+from console.people import get_user
 from console.requests import PageRequest
 from registry.errors import Conflict, DomainError
 from registry.models import Integration, Revision
@@ -21,12 +28,12 @@ from registry.record import DesignRecord, documents
 from registry.record.findings import Finding
 from registry.services.authoring import revisions
 
-MAX_NUMBERED = 5_000
+MAX_NUMBERED_LINES = 5_000
 """The most lines that are shown with line numbers. The longest real record seen has 1,500."""
 
 
 @dataclass(frozen=True, slots=True)
-class Source:
+class YamlState:
     """The record's text in the editor, and the saved version that it is based on."""
 
     request: PageRequest
@@ -49,109 +56,115 @@ class Source:
 @require_http_methods(["GET", "HEAD", "POST"])
 def edit_yaml(request: PageRequest, slug: str) -> HttpResponse:
     """Edit the whole document as text. A POST request saves or checks it."""
-    integration, draft = desk(request, slug)
+    integration, draft = load_draft(request, slug)
     if draft is None:
-        return no_draft(request, integration)
-    base = saving.Base.of(draft)
-    source = Source(request, integration, draft, base, yaml_marks.as_yaml(base.document))
+        return render_no_draft(request, integration)
+    base = saving.Base.from_draft(draft)
+    source = YamlState(request, integration, draft, base, yaml_marks.dump(base.document))
     if request.method != "POST":
-        return _page(source)
+        return _render_page(source)
     if "clash" in request.POST:
-        return _chosen(source)
-    posted = saving.Base.opened(request.POST.get("base", "")) or base
-    source = replace(source, base=posted, text=request.POST.get("text", ""))
-    return _checked(source) if "check" in request.POST else _saved(source)
+        return _resolve_conflict(source)
+    posted_base = saving.Base.opened(request.POST.get("base", "")) or base
+    source = replace(source, base=posted_base, text=request.POST.get("text", ""))
+    return _check(source) if "check" in request.POST else _save(source)
 
 
-def _checked(source: Source) -> HttpResponse:
-    return _answer(source, "checked") if source.is_for_script else _page(source)
+def _check(source: YamlState) -> HttpResponse:
+    return _respond(source, "checked") if source.is_for_script else _render_page(source)
 
 
-def _saved(source: Source) -> HttpResponse:
-    read = yaml_marks.read(source.text)
-    if read.record is None:
-        return _refused(source, "problems", f"{format_count(read.problems, 'problem')} to fix first.", 422)
-    work = saving.Work(source.draft, "", source.base, documents.dump(read.record), signed_in(source.request))
+def _save(source: YamlState) -> HttpResponse:
+    parsed = yaml_marks.parse(source.text)
+    if parsed.record is None:
+        return _refuse(source, "problems", f"{format_count(parsed.problems, 'problem')} to fix first.", 422)
+    work = saving.SaveRequest(source.draft, "", source.base, documents.dump(parsed.record), get_user(source.request))
     try:
         saved = saving.save(work)
-    except saving.Clash as clash:
+    except saving.EditConflict as conflict:
         if source.is_for_script:
-            return _answer(source, "clash", f"{progress.writers(work)} changed the same fields.")
-        return clash_page(source.request, source.integration, clash)
-    except saving.Busy as busy:
-        return _refused(source, "busy", f"{busy.message} {busy.fix}", 409)
-    except DomainError as refused:
-        status = 409 if isinstance(refused, Conflict) else 403
-        return _refused(source, "refused", f"{refused.message} {refused.fix}", status)
-    return _done(source, work, saved)
+            return _respond(source, "clash", f"{progress.name_other_writers(work)} changed the same fields.")
+        return render_conflict_page(source.request, source.integration, conflict)
+    except saving.DraftBusy as busy:
+        return _refuse(source, "busy", f"{busy.message} {busy.fix}", 409)
+    except DomainError as error:
+        status = 409 if isinstance(error, Conflict) else 403
+        return _refuse(source, "refused", f"{error.message} {error.fix}", status)
+    return _respond_saved(source, work, saved)
 
 
-def _refused(source: Source, state: str, said: str, status: int) -> HttpResponse:
+def _refuse(source: YamlState, state: str, message: str, status: int) -> HttpResponse:
     if source.is_for_script:
-        return _answer(source, state, said)
-    return _page(replace(source, notice=said), status=status)
+        return _respond(source, state, message)
+    return _render_page(replace(source, notice=message), status=status)
 
 
-def _done(source: Source, work: saving.Work, saved: saving.Saved) -> HttpResponse:
+def _respond_saved(source: YamlState, work: saving.SaveRequest, saved: saving.SaveResult) -> HttpResponse:
     if not source.is_for_script:
-        others = " and merged with changes by someone else" if saved.was_merged else ""
-        messages.success(source.request, f"Saved{others}.", extra_tags=SETTLED)
+        suffix = " and merged with changes by someone else" if saved.was_merged else ""
+        messages.success(source.request, f"Saved{suffix}.", extra_tags=SETTLED)
         return redirect("edit-yaml", source.integration.slug)
-    now = saving.Base.of(saved.revision)
-    said = f"{progress.writers(work)} also changed the draft. All changes are merged." if saved.was_merged else ""
+    new_base = saving.Base.from_draft(saved.revision)
+    message = (
+        f"{progress.name_other_writers(work)} also changed the draft. All changes are merged."
+        if saved.was_merged
+        else ""
+    )
     # The typed text is kept, including its comments, unless changes by others were merged into it.
-    text = yaml_marks.as_yaml(now.document) if saved.was_merged else source.text
-    source = replace(source, draft=saved.revision, base=now, text=text)
-    return _answer(source, "saved", said, merged=text if saved.was_merged else None)
+    text = yaml_marks.dump(new_base.document) if saved.was_merged else source.text
+    source = replace(source, draft=saved.revision, base=new_base, text=text)
+    return _respond(source, "saved", message, merged=text if saved.was_merged else None)
 
 
-def _answer(source: Source, state: str, said: str = "", **more: Any) -> JsonResponse:
-    context = _shown(source)
+def _respond(source: YamlState, state: str, message: str = "", **extra: Any) -> JsonResponse:
+    context = _build_context(source)
     return JsonResponse(
         {
             "state": state,
-            "said": said,
+            "said": message,
             "base": source.base.sealed,
             "etag": source.draft.etag,
             "seconds_ago": source.draft.seconds_since_save,
             "lines": context["read"].lines,
             "parts": render_to_string("console/authoring/edit/yaml_checked.html", context),
-            **more,
+            **extra,
         }
     )
 
 
-def _chosen(source: Source) -> HttpResponse:
+def _resolve_conflict(source: YamlState) -> HttpResponse:
     request, integration = source.request, source.integration
-    clash = saving.reopened(source.draft, "", request.POST["clash"], by=signed_in(request))
-    if clash is None:
-        return _page(replace(source, notice=INCOMPLETE), status=400)
-    take = choice(request, clash)
-    if take is None:
-        return clash_page(request, integration, clash, notice="Choose a value for every field. Nothing is saved yet.")
-    work = saving.settled(clash, take)
-    return _saved(replace(source, base=work.base, text=yaml_marks.as_yaml(work.document)))
+    conflict = saving.unseal_conflict(source.draft, "", request.POST["clash"], by=get_user(request))
+    if conflict is None:
+        return _render_page(replace(source, notice=INCOMPLETE), status=400)
+    sides = parse_chosen_sides(request, conflict)
+    if sides is None:
+        return render_conflict_page(
+            request, integration, conflict, notice="Choose a value for every field. Nothing is saved yet."
+        )
+    work = saving.resolve_conflict(conflict, sides)
+    return _save(replace(source, base=work.base, text=yaml_marks.dump(work.document)))
 
 
-def _page(source: Source, *, status: int = 200) -> HttpResponse:
-    context = _shown(source)
-    context["others"] = presence.arrive(source.draft, YAML, signed_in(source.request))
+def _render_page(source: YamlState, *, status: int = 200) -> HttpResponse:
+    context = _build_context(source)
+    context["others"] = presence.arrive(source.draft, YAML, get_user(source.request))
     return render(source.request, "console/authoring/edit_yaml.html", context, status=status)
 
 
-def _shown(source: Source) -> dict[str, Any]:
-    read = yaml_marks.read(source.text, source.findings)
+def _build_context(source: YamlState) -> dict[str, Any]:
+    parsed = yaml_marks.parse(source.text, source.findings)
     # While the text is invalid, the navigation shows the state of the saved record.
-    record = source.draft.record if read.record is None else read.record
-    found = source.findings(record) if read.record is None else read.findings
-    count = min(source.text.count("\n") + 1, MAX_NUMBERED)
+    record = source.draft.record if parsed.record is None else parsed.record
+    findings = source.findings(record) if parsed.record is None else parsed.findings
+    count = min(source.text.count("\n") + 1, MAX_NUMBERED_LINES)
     return {
         "integration": source.integration,
         "revision": source.draft,
         "source": source,
-        "read": read,
-        "lines": [(line, read.lines.get(line, "")) for line in range(1, count + 1)],
-        "rail": progress.rail(source.integration, record, found, ""),
-        "is_unsaved": read.record is None or documents.dump(read.record) != source.base.document,
+        "read": parsed,
+        "lines": [(line, parsed.lines.get(line, "")) for line in range(1, count + 1)],
+        "rail": progress.build_navigation(source.integration, record, findings, ""),
+        "is_unsaved": parsed.record is None or documents.dump(parsed.record) != source.base.document,
         "saved_seconds_ago": source.draft.seconds_since_save,
     }

@@ -21,14 +21,14 @@ class _Dumper(yaml.SafeDumper):
         super().increase_indent(flow, False)
 
 
-def _text(dumper: yaml.SafeDumper, text: str) -> yaml.ScalarNode:
+def _represent_text(dumper: yaml.SafeDumper, text: str) -> yaml.ScalarNode:
     return dumper.represent_scalar("tag:yaml.org,2002:str", text, style="|" if "\n" in text else None)
 
 
-_Dumper.add_representer(str, _text)
+_Dumper.add_representer(str, _represent_text)
 
 
-def as_yaml(document: dict[str, Any]) -> str:
+def dump(document: dict[str, Any]) -> str:
     """Return a document as YAML, with its keys in their original order."""
     return yaml.dump(document, Dumper=_Dumper, sort_keys=False, allow_unicode=True, width=110) if document else ""
 
@@ -51,7 +51,7 @@ class Mark:
 
 
 @dataclass(frozen=True, slots=True)
-class Read:
+class ParsedYaml:
     """The result of parsing a text. The record is None if the text is invalid."""
 
     record: DesignRecord | None
@@ -61,48 +61,52 @@ class Read:
     @property
     def problems(self) -> int:
         """The number of problems that prevent saving."""
-        return sum(each.severity == "problem" for each in self.marks)
+        return sum(mark.severity == "problem" for mark in self.marks)
 
     @property
     def lines(self) -> dict[int, str]:
         """The highest severity on each line that has problems or findings."""
-        return {each.line: each.severity for each in sorted(self.marks, key=_weight, reverse=True)}
+        return {mark.line: mark.severity for mark in sorted(self.marks, key=_rank, reverse=True)}
 
 
-def read(text: str, findings: Callable[[DesignRecord], Sequence[Finding]] = lambda record: ()) -> Read:
-    """Parse the record in `text`, and return it with problems of the schema and `findings` of the rules by line."""
+def parse(text: str, list_findings: Callable[[DesignRecord], Sequence[Finding]] = lambda record: ()) -> ParsedYaml:
+    """Parse the record in `text`, and return it with problems of the schema and `list_findings` of the rules by line."""
     source = None
     try:
         source = read_yaml(text)
         # Empty text is treated as missing, because it would otherwise be saved as an empty record.
         record = documents.parse(source.value if text.strip() else None)  # type: ignore[arg-type]
-    except InvalidRecord as invalid:
-        return Read(None, (), tuple(_problems(invalid.problems, source, last=text.rstrip("\n").count("\n") + 1)))
-    found = tuple(findings(record))
-    return Read(record, found, tuple(sorted(_findings(found, record, source), key=_weight)))
+    except InvalidRecord as error:
+        return ParsedYaml(
+            None, (), tuple(_mark_problems(error.problems, source, last_line=text.rstrip("\n").count("\n") + 1))
+        )
+    record_findings = tuple(list_findings(record))
+    return ParsedYaml(
+        record, record_findings, tuple(sorted(_mark_findings(record_findings, record, source), key=_rank))
+    )
 
 
-def _weight(mark: Mark) -> int:
+def _rank(mark: Mark) -> int:
     return _WORST_FIRST.index(mark.severity)
 
 
-def _problems(problems: Iterable[Problem], source: Source | None, *, last: int) -> Iterable[Mark]:
-    for each in problems:
-        line = each.line or (source and source.get_line(each.location)) or 1
-        message = each.message.removeprefix(f"line {line}, ")
+def _mark_problems(problems: Iterable[Problem], source: Source | None, *, last_line: int) -> Iterable[Mark]:
+    for problem in problems:
+        line = problem.line or (source and source.get_line(problem.location)) or 1
+        message = problem.message.removeprefix(f"line {line}, ")
         # A path may contain a typed name with lone surrogates, which cannot be encoded.
-        path = each.path.encode("utf-8", "replace").decode()
+        path = problem.path.encode("utf-8", "replace").decode()
         # Something missing at the end would be reported after the last line.
-        yield Mark("problem", min(line, last), path, message, each.fix)
+        yield Mark("problem", min(line, last_line), path, message, problem.fix)
 
 
-def _findings(findings: Iterable[Finding], record: DesignRecord, source: Source) -> Iterable[Mark]:
-    for each in findings:
-        line = source.get_line(_location(record, each)) or 1
-        yield Mark(str(each.severity), line, each.path, each.message, each.fix, each.code)
+def _mark_findings(findings: Iterable[Finding], record: DesignRecord, source: Source) -> Iterable[Mark]:
+    for finding in findings:
+        line = source.get_line(_locate(record, finding)) or 1
+        yield Mark(str(finding.severity), line, finding.path, finding.message, finding.fix, finding.code)
 
 
-def _location(record: DesignRecord, finding: Finding) -> tuple[int | str, ...]:
+def _locate(record: DesignRecord, finding: Finding) -> tuple[int | str, ...]:
     try:
         return pointers.to_location(record, finding.path)
     except (KeyError, ValueError):

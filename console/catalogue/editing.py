@@ -10,8 +10,8 @@ from django.http import HttpResponse
 from django.shortcuts import get_object_or_404, redirect, render
 
 from console.catalogue.forms import EnvironmentForm, SystemForm, TeamForm
-from console.forms import put_problems
-from console.people import signed_in
+from console.forms import add_form_errors
+from console.people import get_user
 from console.requests import PageRequest
 from registry import permissions
 from registry.errors import DomainError, NotAllowed
@@ -34,25 +34,25 @@ def edit_environment(request: PageRequest, slug: str = "") -> HttpResponse:
 def _edit(
     request: PageRequest, model: type[Model], form_type: Any, save: Callable[..., Any], slug: str
 ) -> HttpResponse:
-    by = signed_in(request)
+    by = get_user(request)
     may_add = model is System and not slug and permissions.may_add_system(by)
     if not may_add and not permissions.may_manage_catalog(by):
         raise NotAllowed("Only administrators can change the catalog.", "Ask an administrator.")
-    held: Any = get_object_or_404(model._default_manager.all(), slug=slug) if slug else None
-    form: forms.Form = form_type(request.POST or None, initial=form_type.initial_of(held) if held else None)
-    if held:
+    instance: Any = get_object_or_404(model._default_manager.all(), slug=slug) if slug else None
+    form: forms.Form = form_type(request.POST or None, initial=form_type.build_initial(instance) if instance else None)
+    if instance:
         form.fields["slug"].disabled = True
-    if request.method == "POST" and form.is_valid() and _saved(form, save, by):
+    if request.method == "POST" and form.is_valid() and _try_save(form, save, by):
         messages.success(request, f"{form.cleaned_data['name']} is saved.")
         return redirect(model._meta.model_name or "", form.cleaned_data["slug"])
-    context = {"form": form, "held": held, "noun": model._meta.verbose_name, "back": f"{model._meta.model_name}s"}
+    context = {"form": form, "held": instance, "noun": model._meta.verbose_name, "back": f"{model._meta.model_name}s"}
     return render(request, "console/catalogue/edit.html", context, status=400 if form.errors else 200)
 
 
-def _saved(form: forms.Form, save: Callable[..., Any], by: Any) -> bool:
+def _try_save(form: forms.Form, save: Callable[..., Any], by: Any) -> bool:
     """Save the form. Return whether it was accepted; otherwise, the problems are added to the fields."""
     try:
         save(**form.cleaned_data, by=by)
     except DomainError as error:
-        put_problems(form, error)
+        add_form_errors(form, error)
     return form.is_valid()

@@ -4,7 +4,7 @@ from typing import Any
 
 from django import forms
 
-from console.forms import SLUG_HELP, NamedField
+from console.forms import SLUG_HELP, SlugChoiceField
 from registry.models import Environment, Membership, Person, System, Team
 
 
@@ -14,12 +14,12 @@ class SystemForm(forms.Form):
     name = forms.CharField(max_length=200)
     slug = forms.CharField(max_length=100, label="Short name", help_text=SLUG_HELP)
     description = forms.CharField(required=False, max_length=5_000, widget=forms.Textarea(attrs={"rows": 3}))
-    team = NamedField(
+    team = SlugChoiceField(
         Team.objects.all(), required=False, empty_label="None", help_text="The team's leads sign for this system."
     )
 
     @staticmethod
-    def initial_of(system: System) -> dict[str, Any]:
+    def build_initial(system: System) -> dict[str, Any]:
         return {"name": system.name, "slug": system.slug, "description": system.description, "team": system.team}
 
 
@@ -49,15 +49,15 @@ class TeamForm(forms.Form):
     members = PeopleField(help_text="All other people in the team.")
 
     @staticmethod
-    def initial_of(team: Team) -> dict[str, Any]:
+    def build_initial(team: Team) -> dict[str, Any]:
         memberships = list(Membership.objects.filter(team=team))
         return {
             "name": team.name,
             "slug": team.slug,
             "contact": team.contact,
             "is_platform": team.is_platform,
-            "leads": [each.person_id for each in memberships if each.is_lead],
-            "members": [each.person_id for each in memberships if not each.is_lead],
+            "leads": [membership.person_id for membership in memberships if membership.is_lead],
+            "members": [membership.person_id for membership in memberships if not membership.is_lead],
         }
 
 
@@ -79,6 +79,6 @@ class EnvironmentForm(forms.Form):
     )
 
     @staticmethod
-    def initial_of(environment: Environment) -> dict[str, Any]:
+    def build_initial(environment: Environment) -> dict[str, Any]:
         names = ("name", "slug", "purpose", "position", "is_production", "promoted_from")
         return {name: getattr(environment, name) for name in names}

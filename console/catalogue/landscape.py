@@ -20,26 +20,26 @@ MAX_CHOICES = 200
 
 
 def landscape(request: PageRequest) -> HttpResponse:
-    wanted, system = _wanted(request), _asked(request, "system")
-    shown = maps.shown(wanted, system)
-    places = shown.graph.places
+    filters, system = _parse_filters(request), _get_param(request, "system")
+    view = maps.build_view(filters, system)
+    places = view.graph.places
     context = {
-        "shown": shown,
+        "shown": view,
         "system": system,
-        "lines": [(maps.line_id(each), each, places[each.start], places[each.end]) for each in shown.graph.links],
-        **(_draw(shown) if places else {}),
+        "lines": [(maps.build_line_id(link), link, places[link.start], places[link.end]) for link in view.graph.links],
+        **(_draw(view) if places else {}),
         "systems": System.objects.values_list("slug", "name")[:MAX_CHOICES],
-        "menus": _menus(wanted),
-        "is_filtered": wanted != MapFilters() or bool(system),
+        "menus": _build_menus(filters),
+        "is_filtered": filters != MapFilters() or bool(system),
         "query": request.GET.urlencode(),
     }
     return render(request, "console/catalogue/landscape.html", context)
 
 
-def _draw(selection: maps.Shown) -> dict[str, Any]:
+def _draw(selection: maps.MapView) -> dict[str, Any]:
     """Return the map for the template, or why there is none."""
     try:
-        svg = maps.drawn(selection, maps.address)
+        svg = maps.draw(selection, maps.build_url)
     except LayoutError as error:
         return {"map_timed_out": isinstance(error, LayoutTimeout)}
     # The map comes from the project's own exporter, which escapes its text.
@@ -48,37 +48,37 @@ def _draw(selection: maps.Shown) -> dict[str, Any]:
 
 def mermaid(request: PageRequest) -> HttpResponse:
     """Download the same map as Mermaid text."""
-    text = write_landscape_mermaid(maps.shown(_wanted(request), _asked(request, "system")).graph)
+    text = write_landscape_mermaid(maps.build_view(_parse_filters(request), _get_param(request, "system")).graph)
     headers = {"Content-Disposition": 'attachment; filename="landscape.mmd"'}
     return HttpResponse(text, content_type="text/vnd.mermaid; charset=utf-8", headers=headers)
 
 
-def _wanted(request: PageRequest) -> MapFilters:
+def _parse_filters(request: PageRequest) -> MapFilters:
     return MapFilters(
-        **{name: _asked(request, name) for name in ("team", "criticality", "type", "state", "environment")}
+        **{name: _get_param(request, name) for name in ("team", "criticality", "type", "state", "environment")}
     )
 
 
-def _asked(request: PageRequest, name: str) -> str:
+def _get_param(request: PageRequest, name: str) -> str:
     return request.GET.get(name, "").replace("\x00", "").strip()[:MAX_LENGTH]
 
 
-def _menus(wanted: MapFilters) -> list[tuple[str, str, list[tuple[str, str]], str]]:
+def _build_menus(filters: MapFilters) -> list[tuple[str, str, list[tuple[str, str]], str]]:
     """Return each filter with its choices, including the current value even if it is unknown."""
     menus: tuple[tuple[str, str, list[tuple[str, str]]], ...] = (
-        ("team", "Team", _named(Team.objects.all())),
-        ("criticality", "Criticality", [(each, labels.format_choice(each)) for each in get_args(Criticality)]),
-        ("type", "Type", [(each, labels.format_choice(each)) for each in get_args(IntegrationType)]),
+        ("team", "Team", _list_choices(Team.objects.all())),
+        ("criticality", "Criticality", [(value, labels.format_choice(value)) for value in get_args(Criticality)]),
+        ("type", "Type", [(value, labels.format_choice(value)) for value in get_args(IntegrationType)]),
         ("state", "State", list(Integration.State.choices)),
-        ("environment", "Served in", _named(Environment.objects.all())),
+        ("environment", "Served in", _list_choices(Environment.objects.all())),
     )
-    found = []
+    filled_menus = []
     for name, label, choices in menus:
-        chosen = getattr(wanted, name)
-        more = [] if not chosen or chosen in dict(choices) else [(chosen, chosen)]
-        found.append((name, label, [*choices, *more], chosen))
-    return found
+        selected = getattr(filters, name)
+        extra_choices = [] if not selected or selected in dict(choices) else [(selected, selected)]
+        filled_menus.append((name, label, [*choices, *extra_choices], selected))
+    return filled_menus
 
 
-def _named(found: QuerySet[Any]) -> list[tuple[str, str]]:
-    return list(found.values_list("slug", "name")[:MAX_CHOICES])
+def _list_choices(queryset: QuerySet[Any]) -> list[tuple[str, str]]:
+    return list(queryset.values_list("slug", "name")[:MAX_CHOICES])

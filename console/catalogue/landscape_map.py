@@ -32,20 +32,20 @@ from registry.models import landscape as rows
 from registry.models.landscape import MapFilters
 
 log = logging.getLogger(__name__)
-MAX_AGREEMENTS, MAX_OF_A_TEAM = 150, 600
+MAX_AGREEMENTS, MAX_TEAM_AGREEMENTS = 150, 600
 MAX_PLACES = 90
 MAX_LINKS = 180
 MAX_AROUND = 45
-A_DAY, A_MINUTE = 86_400, 60
+DAY_SECONDS, MINUTE_SECONDS = 86_400, 60
 
 
 @dataclass(frozen=True, slots=True)
-class Shown:
+class MapView:
     """A map, and the systems that the text next to it lists."""
 
     graph: Graph = field(default_factory=lambda: Graph({}, ()))
     focus: Place | None = None
-    needing: tuple[Reach, ...] = ()
+    dependents: tuple[Reach, ...] = ()
     """The systems that depend on the one in focus, the nearest first."""
     needed: tuple[Reach, ...] = ()
     affected: frozenset[str] = frozenset()
@@ -54,78 +54,89 @@ class Shown:
 
     @property
     def direct(self) -> list[Reach]:
-        return [each for each in self.needing if each.steps == 1]
+        return [reach for reach in self.dependents if reach.steps == 1]
 
     @property
     def indirect(self) -> list[Reach]:
-        return [each for each in self.needing if each.steps > 1]
+        return [reach for reach in self.dependents if reach.steps > 1]
 
 
-def shown(wanted: MapFilters, system: str) -> Shown:
+def build_view(filters: MapFilters, system: str) -> MapView:
     """Return the map around a system, or else of all systems if it stays readable, or else of teams."""
     if system:
-        return _around(system, wanted)
-    found = rows.list_agreements(wanted, MAX_OF_A_TEAM if wanted.team else MAX_AGREEMENTS)
-    graph = build_graph(found, rows.list_catalog_systems(_systems(found))) if found else Graph({}, ())
-    if found and _can_be_read(graph):
-        return Shown(graph)
-    if found and wanted.team and _can_be_read(graph := focus_on_team(graph, wanted.team)):
-        return Shown(graph)
-    uses = build_teams_graph(*_uses(wanted))
-    return Shown(uses, by_team=True) if uses.places else Shown()
+        return _build_view_around(system, filters)
+    agreements = rows.list_agreements(filters, MAX_TEAM_AGREEMENTS if filters.team else MAX_AGREEMENTS)
+    graph = (
+        build_graph(agreements, rows.list_catalog_systems(_collect_systems(agreements)))
+        if agreements
+        else Graph({}, ())
+    )
+    if agreements and _is_readable(graph):
+        return MapView(graph)
+    if agreements and filters.team and _is_readable(graph := focus_on_team(graph, filters.team)):
+        return MapView(graph)
+    uses = build_teams_graph(*_count_team_uses(filters))
+    return MapView(uses, by_team=True) if uses.places else MapView()
 
 
-def _can_be_read(graph: Graph) -> bool:
+def _is_readable(graph: Graph) -> bool:
     return len(graph.places) <= MAX_PLACES and len(graph.links) <= MAX_LINKS
 
 
-def _around(system: str, wanted: MapFilters) -> Shown:
-    found, is_whole = rows.list_agreements_near(system, wanted)
-    graph = build_graph(found, rows.list_catalog_systems(_systems(found)))
+def _build_view_around(system: str, filters: MapFilters) -> MapView:
+    agreements, is_complete = rows.list_agreements_near(system, filters)
+    graph = build_graph(agreements, rows.list_catalog_systems(_collect_systems(agreements)))
     if system not in graph.places:
-        return Shown()
+        return MapView()
     affected = find_blast_radius(graph, system)
-    needed = filter_systems(find_blast_radius(graph, system, backwards=True))
-    return Shown(
+    dependencies = filter_systems(find_blast_radius(graph, system, backwards=True))
+    return MapView(
         select_nearest(graph, system, MAX_AROUND),
         graph.places[system],
         tuple(filter_systems(affected)),
-        tuple(each for each in needed if each.steps == 1),
+        tuple(reach for reach in dependencies if reach.steps == 1),
         frozenset(affected),
-        is_whole,
+        is_complete,
     )
 
 
-def _systems(found: Iterable[Any]) -> set[str]:
+def _collect_systems(agreements: Iterable[Any]) -> set[str]:
     """Return every system that these integrations name."""
-    named = [each.system for agreement in found for each in agreement.parties]
-    named += [side for agreement in found for each in agreement.contracts for side in (each.consumer, each.provider)]
-    named += [each.producer for agreement in found for each in agreement.topics]
-    named += [each for agreement in found for event in agreement.events for each in (event.publisher, *event.consumers)]
-    return set(named) - {""}
+    slugs = [party.system for agreement in agreements for party in agreement.parties]
+    slugs += [
+        side
+        for agreement in agreements
+        for contract in agreement.contracts
+        for side in (contract.consumer, contract.provider)
+    ]
+    slugs += [topic.producer for agreement in agreements for topic in agreement.topics]
+    slugs += [
+        slug for agreement in agreements for event in agreement.events for slug in (event.publisher, *event.consumers)
+    ]
+    return set(slugs) - {""}
 
 
-def _uses(wanted: MapFilters) -> tuple[list[tuple[str, str, int]], dict[str, str]]:
+def _count_team_uses(filters: MapFilters) -> tuple[list[tuple[str, str, int]], dict[str, str]]:
     """Count uses between teams. The result is cached for a minute, because the query reads many rows."""
-    key = scoping.build_cache_key(f"landscape:uses:{_digest(repr(wanted))}")
-    found = cache.get(key)
-    if found is None:
-        found = rows.count_uses_between_teams(wanted)
-        cache.set(key, found, A_MINUTE)
-    counted, names = found
-    return counted, names
+    key = scoping.build_cache_key(f"landscape:uses:{_hash(repr(filters))}")
+    cached = cache.get(key)
+    if cached is None:
+        cached = rows.count_uses_between_teams(filters)
+        cache.set(key, cached, MINUTE_SECONDS)
+    counts, names = cached
+    return counts, names
 
 
-def drawn(map_: Shown, address: Callable[[Place | Link], str]) -> str:
+def draw(view: MapView, url_for: Callable[[Place | Link], str]) -> str:
     """Return the SVG. Raises NotArranged if Graphviz failed, and TimedOut if it found no layout in time."""
-    answer = _find_layout(build_layout_request(map_.graph))
-    focus = map_.focus.key if map_.focus else ""
-    return render_landscape_svg(map_.graph, Layout.read(answer), address=address, focus=focus, affected=map_.affected)
+    layout = _find_layout(build_layout_request(view.graph))
+    focus = view.focus.key if view.focus else ""
+    return render_landscape_svg(view.graph, Layout.read(layout), address=url_for, focus=focus, affected=view.affected)
 
 
 def _find_layout(graph_json: str) -> dict[str, Any]:
     """Return the layout, which is cached for a day. A timeout is cached for a minute, as an empty layout."""
-    key = f"landscape:layout:{_digest(graph_json)}"
+    key = f"landscape:layout:{_hash(graph_json)}"
     layout: dict[str, Any] | None = cache.get(key)
     if layout == {}:
         raise LayoutTimeout("took too long a moment ago")
@@ -135,32 +146,32 @@ def _find_layout(graph_json: str) -> dict[str, Any]:
         layout = arrange(graph_json)
     except LayoutTimeout as error:
         log.warning("The landscape was not arranged: it %s", error)
-        cache.set(key, {}, A_MINUTE)
+        cache.set(key, {}, MINUTE_SECONDS)
         raise
     except LayoutError as error:
         log.error("The landscape was not arranged: it %s", error)
         raise
-    cache.set(key, layout, A_DAY)
+    cache.set(key, layout, DAY_SECONDS)
     return layout
 
 
-def address(of: Place | Link) -> str:
+def build_url(element: Place | Link) -> str:
     """Return the link of a box or line: a page, or the list entry of a line with several integrations."""
-    if isinstance(of, Link):
-        if len(of.agreements) == 1:
-            return reverse("integration", args=[of.agreements[0].slug])
-        return f"#{line_id(of)}"
-    if of.kind == "team":
-        return f"{reverse('landscape')}?team={of.slug}" if of.slug else ""
-    if of.kind == "topic":
-        return reverse("topic", args=[of.title])
-    return reverse("system", args=[of.slug])
+    if isinstance(element, Link):
+        if len(element.agreements) == 1:
+            return reverse("integration", args=[element.agreements[0].slug])
+        return f"#{build_line_id(element)}"
+    if element.kind == "team":
+        return f"{reverse('landscape')}?team={element.slug}" if element.slug else ""
+    if element.kind == "topic":
+        return reverse("topic", args=[element.title])
+    return reverse("system", args=[element.slug])
 
 
-def line_id(link: Link) -> str:
+def build_line_id(link: Link) -> str:
     """Return the anchor of the list entry for a line."""
-    return f"line-{_digest(f'{link.kind} {link.start} {link.end}')[:12]}"
+    return f"line-{_hash(f'{link.kind} {link.start} {link.end}')[:12]}"
 
 
-def _digest(text: str) -> str:
+def _hash(text: str) -> str:
     return hashlib.sha256(text.encode()).hexdigest()

@@ -9,7 +9,7 @@ from django.utils import timezone
 
 from console import list_pages
 from console.listings import SYSTEMS, ListQuery
-from console.people import signed_in
+from console.people import get_user
 from console.requests import PageRequest
 from registry import permissions
 from registry.models import (
@@ -26,21 +26,21 @@ from registry.models import (
     paginate_values,
 )
 
-COUNTED_UP_TO = 1_000
+MAX_COUNT = 1_000
 MAX_USES = 100
 MAX_UNKNOWN = 20
 
 
 def systems(request: PageRequest) -> HttpResponse:
-    by = signed_in(request)
+    by = get_user(request)
     may_manage = permissions.may_manage_catalog(by)
     may_add = may_manage or permissions.may_add_system(by)
 
-    def found(asked: ListQuery) -> dict[str, Any]:
-        page = paginate(_matching(asked), order=asked.field, cursor=asked.cursor)
-        return {"page": page, "counted_up_to": COUNTED_UP_TO, "tokens": _tokens(page), "may_manage": may_manage}
+    def build_results(list_query: ListQuery) -> dict[str, Any]:
+        page = paginate(_filter_systems(list_query), order=list_query.field, cursor=list_query.cursor)
+        return {"page": page, "counted_up_to": MAX_COUNT, "tokens": _count_tokens(page), "may_manage": may_manage}
 
-    def whole() -> dict[str, Any]:
+    def build_page_context() -> dict[str, Any]:
         unknown = IndexedParty.objects.not_retired().filter(system__isnull=True).exclude(system_slug="")
         return {
             "new": {"url": "system-new", "label": "New system"} if may_add else None,
@@ -48,96 +48,96 @@ def systems(request: PageRequest) -> HttpResponse:
             "unknown": paginate_values(unknown, field="system_slug", size=MAX_UNKNOWN),
         }
 
-    menus = (("team", "Team", lambda: list_pages.named("teams")),)
-    return list_pages.answer(request, SYSTEMS, found=found, menus=menus, whole=whole)
+    menus = (("team", "Team", lambda: list_pages.load_choices("teams")),)
+    return list_pages.render_list(request, SYSTEMS, results=build_results, menus=menus, page_context=build_page_context)
 
 
 def system(request: PageRequest, slug: str) -> HttpResponse:
     """Show what the records say about a system, even if the system is not in the catalog."""
-    by = signed_in(request)
+    by = get_user(request)
     may_manage = permissions.may_manage_catalog(by)
-    found = System.objects.select_related("team").filter(slug=slug).first()
-    provides, consumes = (_integrations(slug, role) for role in ("provider", "consumer"))
-    if found is None and not provides and not consumes:
+    catalog_system = System.objects.select_related("team").filter(slug=slug).first()
+    provides, consumes = (_list_integrations(slug, role) for role in ("provider", "consumer"))
+    if catalog_system is None and not provides and not consumes:
         get_object_or_404(System, slug=slug)
-    named = IndexedParty.objects.filter(system_slug=slug).current()
+    parties = IndexedParty.objects.filter(system_slug=slug).current()
     context = {
         "slug": slug,
-        "system": found,
+        "system": catalog_system,
         "sides": (("provider", "Provides", provides), ("consumer", "Uses", consumes)),
         "most": MAX_USES,
-        "contracts": _of_revision(
+        "contracts": _list_current_rows(
             IndexedContract.objects.filter(Q(consumer_slug=slug) | Q(provider_slug=slug)), order="name"
         ),
-        "writes": _of_revision(IndexedTopic.objects.filter(producer=slug), order="name"),
-        "reads": _of_revision(_read_by(slug), order="name"),
-        "publishes": _of_revision(IndexedEvent.objects.filter(publisher_slug=slug), order="type"),
-        "receives": _of_revision(IndexedEvent.objects.filter(consumer_slugs__contains=[slug]), order="type"),
-        "neighbours": _neighbours(slug),
+        "writes": _list_current_rows(IndexedTopic.objects.filter(producer=slug), order="name"),
+        "reads": _list_current_rows(_select_topics_read_by(slug), order="name"),
+        "publishes": _list_current_rows(IndexedEvent.objects.filter(publisher_slug=slug), order="type"),
+        "receives": _list_current_rows(IndexedEvent.objects.filter(consumer_slugs__contains=[slug]), order="type"),
+        "neighbours": _list_neighbors(slug),
         "contacts": list(
-            named.exclude(contact="").order_by("contact").values_list("contact", flat=True).distinct()[:10]
+            parties.exclude(contact="").order_by("contact").values_list("contact", flat=True).distinct()[:10]
         ),
-        "tokens": _valid_tokens().filter(system__slug=slug).count(),
+        "tokens": _select_valid_tokens().filter(system__slug=slug).count(),
         "may_manage": may_manage,
         "may_add": may_manage or permissions.may_add_system(by),
     }
     return render(request, "console/catalogue/system.html", context)
 
 
-def _matching(asked: ListQuery) -> QuerySet[System]:
-    found = System.objects.select_related("team").annotate(
-        provides=count_capped(_named_as("provider"), up_to=COUNTED_UP_TO),
-        consumes=count_capped(_named_as("consumer"), up_to=COUNTED_UP_TO),
+def _filter_systems(list_query: ListQuery) -> QuerySet[System]:
+    queryset = System.objects.select_related("team").annotate(
+        provides=count_capped(_select_revisions_with_role("provider"), up_to=MAX_COUNT),
+        consumes=count_capped(_select_revisions_with_role("consumer"), up_to=MAX_COUNT),
     )
-    if words := asked.filters["q"]:
-        found = found.filter(Q(name__icontains=words) | Q(slug__icontains=words))
-    if team := asked.filters["team"]:
-        found = found.filter(team__slug=team)
-    return found
+    if search := list_query.filters["q"]:
+        queryset = queryset.filter(Q(name__icontains=search) | Q(slug__icontains=search))
+    if team := list_query.filters["team"]:
+        queryset = queryset.filter(team__slug=team)
+    return queryset
 
 
-def _named_as(role: str) -> Any:
+def _select_revisions_with_role(role: str) -> Any:
     """Return the newest revisions in which the system of the outer query has this role."""
     rows = IndexedParty.objects.current().filter(system_slug=OuterRef("slug"), role=role)
     return rows.order_by().values("revision").distinct()
 
 
-def _tokens(page: Page[System]) -> dict[int, int]:
-    rows = _valid_tokens().filter(system__in=page.rows).order_by()
+def _count_tokens(page: Page[System]) -> dict[int, int]:
+    rows = _select_valid_tokens().filter(system__in=page.rows).order_by()
     return dict(rows.values("system").annotate(count=Count("pk")).values_list("system", "count"))
 
 
-def _valid_tokens() -> QuerySet[Token]:
+def _select_valid_tokens() -> QuerySet[Token]:
     now = timezone.now()
     return Token.objects.filter(Q(expires_at__isnull=True) | Q(expires_at__gt=now), revoked_at__isnull=True)
 
 
-def _integrations(slug: str, role: str) -> list[Integration]:
-    found = Integration.objects.listing(system=slug, role=role).prefetch_related("current__indexed_parties")
-    return list(found.order_by("name", "id")[:MAX_USES])
+def _list_integrations(slug: str, role: str) -> list[Integration]:
+    queryset = Integration.objects.listing(system=slug, role=role).prefetch_related("current__indexed_parties")
+    return list(queryset.order_by("name", "id")[:MAX_USES])
 
 
-def _of_revision(rows: Any, *, order: str) -> list[Any]:
+def _list_current_rows(rows: Any, *, order: str) -> list[Any]:
     """Return rows of the newest revisions, each with its integration but without large columns."""
-    found = rows.current().select_related("revision__integration")
-    found = found.defer("revision__document", "revision__integration__search_text")
-    return list(found.order_by(order, "id")[:MAX_USES])
+    current_rows = rows.current().select_related("revision__integration")
+    current_rows = current_rows.defer("revision__document", "revision__integration__search_text")
+    return list(current_rows.order_by(order, "id")[:MAX_USES])
 
 
-def _read_by(slug: str) -> Any:
+def _select_topics_read_by(slug: str) -> Any:
     """Return the topics that the system reads but does not write. Topics for failures are excluded."""
     parties = IndexedParty.objects.filter(system_slug=slug, role="consumer").values("revision")
     return IndexedTopic.objects.filter(revision__in=parties).exclude(producer=slug).exclude(consumer_groups=[])
 
 
-def _neighbours(slug: str) -> list[dict[str, Any]]:
+def _list_neighbors(slug: str) -> list[dict[str, Any]]:
     """Return the systems it has integrations with, and in how many it is their consumer or their provider."""
-    own = IndexedParty.objects.filter(system_slug=slug).not_retired().values("revision")
-    rows = IndexedParty.objects.filter(revision__in=own).exclude(system_slug__in=("", slug))
+    own_revisions = IndexedParty.objects.filter(system_slug=slug).not_retired().values("revision")
+    rows = IndexedParty.objects.filter(revision__in=own_revisions).exclude(system_slug__in=("", slug))
     shared = rows.values("system_slug", "role").annotate(count=Count("revision__integration", distinct=True))
-    found: dict[str, dict[str, Any]] = {}
+    neighbors: dict[str, dict[str, Any]] = {}
     for row in shared.order_by("system_slug")[: 2 * MAX_USES]:
-        entry = found.setdefault(row["system_slug"], {"slug": row["system_slug"], "provider": 0, "consumer": 0})
+        entry = neighbors.setdefault(row["system_slug"], {"slug": row["system_slug"], "provider": 0, "consumer": 0})
         if row["role"]:
             entry[row["role"]] = row["count"]
-    return list(found.values())
+    return list(neighbors.values())

@@ -16,100 +16,113 @@ from registry.record.topics import TopicKind
 
 
 def topics(request: PageRequest) -> HttpResponse:
-    def found(asked: ListQuery) -> dict[str, Any]:
-        return {"page": read.paginate_topics(asked.filters, cursor=asked.cursor, reverse=asked.is_falling)}
+    def build_results(list_query: ListQuery) -> dict[str, Any]:
+        return {
+            "page": read.paginate_topics(list_query.filters, cursor=list_query.cursor, reverse=list_query.is_descending)
+        }
 
-    kinds = [(each, labels.format_choice(each)) for each in get_args(TopicKind)]
+    kinds = [(kind, labels.format_choice(kind)) for kind in get_args(TopicKind)]
     menus = (
         ("kind", "Kind", lambda: kinds),
         ("broker", "Broker", lambda: None),
-        ("producer", "Written by", lambda: list_pages.named("systems")),
+        ("producer", "Written by", lambda: list_pages.load_choices("systems")),
     )
-    return list_pages.answer(request, TOPICS, found=found, menus=menus)
+    return list_pages.render_list(request, TOPICS, results=build_results, menus=menus)
 
 
 def topic(request: PageRequest, name: str) -> HttpResponse:
     """Show who writes and reads a topic, and how each record describes it, with the differences marked."""
-    declared = read.list_declarations(name)
+    declarations = read.list_declarations(name)
     feeds = IndexedTopic.objects.not_retired().filter(dead_letter=name).exclude(name__in=("", name))
     feeding = list(feeds.order_by("name").values_list("name", flat=True).distinct()[: read.MAX_DECLARATIONS])
-    if not declared and not feeding:
+    if not declarations and not feeding:
         raise Http404(f"No design record names {name!r}.")
-    differing = {aspect for each in declared for aspect in each.differing}
+    differing = {aspect for declaration in declarations for aspect in declaration.differing}
     context = {
         "name": name,
-        "declared": declared,
-        "newest": declared[0].row if declared else None,
-        "differing": [labels.format_field(each).lower() for each in COMPARED_FIELDS if each in differing],
-        "writers": list(dict.fromkeys(each.row.producer for each in declared if each.row.producer)),
-        "readers": _readers(declared),
+        "declared": declarations,
+        "newest": declarations[0].row if declarations else None,
+        "differing": [labels.format_field(aspect).lower() for aspect in COMPARED_FIELDS if aspect in differing],
+        "writers": list(
+            dict.fromkeys(declaration.row.producer for declaration in declarations if declaration.row.producer)
+        ),
+        "readers": _list_readers(declarations),
         "feeding": feeding,
-        "events": _events(declared),
-        "known": set(System.objects.filter(slug__in=_systems(declared)).values_list("slug", flat=True)),
-        "is_cut": len(declared) == read.MAX_DECLARATIONS,
+        "events": _list_events(declarations),
+        "known": set(System.objects.filter(slug__in=_collect_systems(declarations)).values_list("slug", flat=True)),
+        "is_cut": len(declarations) == read.MAX_DECLARATIONS,
     }
     return render(request, "console/catalogue/topic.html", context)
 
 
 def events(request: PageRequest) -> HttpResponse:
-    def found(asked: ListQuery) -> dict[str, Any]:
-        return {"page": read.paginate_events(asked.filters, cursor=asked.cursor, reverse=asked.is_falling)}
+    def build_results(list_query: ListQuery) -> dict[str, Any]:
+        return {
+            "page": read.paginate_events(list_query.filters, cursor=list_query.cursor, reverse=list_query.is_descending)
+        }
 
-    def systems() -> Any:
-        return list_pages.named("systems")
+    def list_systems() -> Any:
+        return list_pages.load_choices("systems")
 
-    return list_pages.answer(
-        request, EVENTS, found=found, menus=(("publisher", "Published by", systems), ("consumer", "Read by", systems))
+    return list_pages.render_list(
+        request,
+        EVENTS,
+        results=build_results,
+        menus=(("publisher", "Published by", list_systems), ("consumer", "Read by", list_systems)),
     )
 
 
 def event(request: PageRequest, type: str) -> HttpResponse:  # noqa: A002 - the field's own name
     """Show who publishes and reads an event, and its schema in each record."""
-    declared = read.list_event_declarations(type)
-    if not declared:
+    declarations = read.list_event_declarations(type)
+    if not declarations:
         raise Http404(f"No design record names {type!r}.")
-    hashes = list(dict.fromkeys(each.schema_hash for each in declared if each.schema_hash))
-    shown = next((each for each in declared if each.schema_hash), declared[0])
-    record = shown.revision.record
+    hashes = list(dict.fromkeys(declaration.schema_hash for declaration in declarations if declaration.schema_hash))
+    primary = next((declaration for declaration in declarations if declaration.schema_hash), declarations[0])
+    record = primary.revision.record
     context = {
         "type": type,
-        "declared": declared,
-        "schemas": {each: f"schema {number}" for number, each in enumerate(hashes, 1)} if len(hashes) > 1 else {},
-        "shown": shown,
-        "event": next((each for each in record.events if each.type == type), None),
+        "declared": declarations,
+        "schemas": {schema_hash: f"schema {number}" for number, schema_hash in enumerate(hashes, 1)}
+        if len(hashes) > 1
+        else {},
+        "shown": primary,
+        "event": next((candidate for candidate in record.events if candidate.type == type), None),
     }
     return render(request, "console/catalogue/event.html", context)
 
 
-def _readers(declared: list[Declaration]) -> list[dict[str, Any]]:
+def _list_readers(declarations: list[Declaration]) -> list[dict[str, Any]]:
     """Return each consumer group with the systems it may belong to, and the integrations that name it."""
-    found: dict[str, dict[str, Any]] = {}
-    for each in declared:
-        for group in each.row.consumer_groups or ([""] if each.consumers and not each.takes_failures else []):
-            entry = found.setdefault(group, {"group": group, "systems": {}, "integrations": {}})
-            own = [slug for slug in each.consumers if group.startswith(slug)]
-            entry["systems"] |= dict.fromkeys(own or each.consumers)
-            entry["integrations"][each.integration.slug] = each.integration.name
-    return list(found.values())
+    readers: dict[str, dict[str, Any]] = {}
+    for declaration in declarations:
+        for group in declaration.row.consumer_groups or (
+            [""] if declaration.consumers and not declaration.takes_failures else []
+        ):
+            entry = readers.setdefault(group, {"group": group, "systems": {}, "integrations": {}})
+            group_systems = [slug for slug in declaration.consumers if group.startswith(slug)]
+            entry["systems"] |= dict.fromkeys(group_systems or declaration.consumers)
+            entry["integrations"][declaration.integration.slug] = declaration.integration.name
+    return list(readers.values())
 
 
-def _events(declared: list[Declaration]) -> list[dict[str, Any]]:
+def _list_events(declarations: list[Declaration]) -> list[dict[str, Any]]:
     """Return each type of event on the topic, with its readers, its number of schemas, and the integrations that name
     it.
     """
-    found: dict[str, dict[str, Any]] = {}
-    for declaration in declared:
-        for each in declaration.events:
-            key = each.type or each.name
-            entry = found.setdefault(
-                key, {"event": each, "consumers": {}, "schemas": set(), "integrations": {}, "others": set()}
+    entries: dict[str, dict[str, Any]] = {}
+    for declaration in declarations:
+        for indexed_event in declaration.events:
+            key = indexed_event.type or indexed_event.name
+            entry = entries.setdefault(
+                key, {"event": indexed_event, "consumers": {}, "schemas": set(), "integrations": {}, "others": set()}
             )
-            entry["consumers"] |= dict.fromkeys(each.consumer_slugs)
-            entry["schemas"] |= {each.schema_hash} - {""}
+            entry["consumers"] |= dict.fromkeys(indexed_event.consumer_slugs)
+            entry["schemas"] |= {indexed_event.schema_hash} - {""}
             entry["integrations"][declaration.integration.slug] = declaration.integration.name
             entry["others"] |= declaration.siblings
-    return list(found.values())
+    return list(entries.values())
 
 
-def _systems(declared: list[Declaration]) -> set[str]:
-    return {slug for each in declared for slug in (each.row.producer, *each.consumers)}
+def _collect_systems(declarations: list[Declaration]) -> set[str]:
+    return {slug for declaration in declarations for slug in (declaration.row.producer, *declaration.consumers)}

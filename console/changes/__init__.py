@@ -7,9 +7,9 @@ from django.utils.html import format_html
 from django.utils.safestring import SafeString, mark_safe
 
 from console.changes import lines, words
-from console.changes.alignment import Budget, Run, aligned, now, was
-from console.changes.html import Room, joined, marked, plain
-from console.changes.items import is_item, item
+from console.changes.alignment import Budget, Run, align, keep_new, keep_old
+from console.changes.html import LineBudget, format_value, join_html, wrap_in
+from console.changes.items import is_item, render_item
 from registry.diff import Change
 from registry.diff.consequence import format_ratio
 
@@ -31,10 +31,10 @@ class Cells(NamedTuple):
 class Marker:
     """Marks the changes of one page, within limits for the number of comparisons and lines."""
 
-    def __init__(self, *, apart: bool = False) -> None:
-        self.apart = apart
+    def __init__(self, *, side_by_side: bool = False) -> None:
+        self.side_by_side = side_by_side
         self.budget = Budget()
-        self.room = Room()
+        self.room = LineBudget()
 
     def cells(self, change: Change) -> Cells:
         """Return the change as marked HTML."""
@@ -44,71 +44,79 @@ class Marker:
         if change.kind == "reformatted":
             return Cells(REFORMATTED)
         if change.language:
-            found = lines.stretches(before or "", after or "", change.language, self.budget)
-            return Cells(lines.shown(found, apart=self.apart, budget=self.budget, room=self.room))
+            hunks = lines.build_hunks(before or "", after or "", change.language, self.budget)
+            return Cells(lines.render(hunks, side_by_side=self.side_by_side, budget=self.budget, room=self.room))
         if isinstance(before, str) and isinstance(after, str) and change.widget in ("prose", "line"):
-            return self._text(before, after)
+            return self._mark_text(before, after)
         if isinstance(before, list) and isinstance(after, list) and not is_item(before) and not is_item(after):
-            return self._list(before, after, change.unit)
-        return self._value(before, after, change)
+            return self._mark_list(before, after, change.unit)
+        return self._mark_value(before, after, change)
 
-    def _value(self, before: Any, after: Any, change: Change) -> Cells:
+    def _mark_value(self, before: Any, after: Any, change: Change) -> Cells:
         if before in (None, [], {}):
-            return self._one_sided("ins", after, change)
+            return self._mark_one_side("ins", after, change)
         if after in (None, [], {}):
-            return self._one_sided("del", before, change)
-        old, new = (plain(each, change.unit, change.widget) for each in (before, after))
-        old, new = marked("del", old), marked("ins", new)
+            return self._mark_one_side("del", before, change)
+        old, new = (format_value(value, change.unit, change.widget) for value in (before, after))
+        old, new = wrap_in("del", old), wrap_in("ins", new)
         factor = format_ratio(before, after) if _is_number(before) and _is_number(after) else ""
-        return self._both(old, format_html('{} <span class="ratio">{}</span>', new, factor) if factor else new)
+        return self._mark_both_sides(
+            old, format_html('{} <span class="ratio">{}</span>', new, factor) if factor else new
+        )
 
-    def _one_sided(self, mark: str, value: Any, change: Change) -> Cells:
+    def _mark_one_side(self, mark: str, value: Any, change: Change) -> Cells:
         if isinstance(value, dict):
             # The item's name is already shown in front of it.
             name = change.label.split(" › ")[-1]
-            value = {key: each for key, each in value.items() if each != name} or value
+            value = {key: child for key, child in value.items() if child != name} or value
         if is_item(value):
-            return Cells(item("is-added" if mark == "ins" else "is-removed", value, self.room))
-        shown = format_html('<div class="text">{}</div>', marked(mark, plain(value, change.unit, change.widget)))
-        if not self.apart:
-            return Cells(shown)
-        return Cells(old=shown) if mark == "del" else Cells(new=shown)
+            return Cells(render_item("is-added" if mark == "ins" else "is-removed", value, self.room))
+        cell = format_html('<div class="text">{}</div>', wrap_in(mark, format_value(value, change.unit, change.widget)))
+        if not self.side_by_side:
+            return Cells(cell)
+        return Cells(old=cell) if mark == "del" else Cells(new=cell)
 
-    def _both(self, old: SafeString, new: SafeString) -> Cells:
+    def _mark_both_sides(self, old: SafeString, new: SafeString) -> Cells:
         return (
             Cells(old=old, new=new)
-            if self.apart
+            if self.side_by_side
             else Cells(format_html('{} <span class="arrow">→</span> {}', old, new))
         )
 
-    def _text(self, before: str, after: str) -> Cells:
+    def _mark_text(self, before: str, after: str) -> Cells:
         is_short = "\n" not in before + after and len(before.split()) + len(after.split()) < 2 * MIN_WORDS
-        runs = [] if is_short else words.compared(before, after, self.budget)
+        runs = [] if is_short else words.compare(before, after, self.budget)
         if not runs:
-            return self._both(marked("del", before), marked("ins", after))
-        if not self.apart:
-            return Cells(_text(words.marks(runs, "del", "ins", folds=True)))
-        old, new = (words.marks(each, "del", "ins", folds=True) for each in (was(runs), now(runs)))
-        return Cells(old=_text(old), new=_text(new))
+            return self._mark_both_sides(wrap_in("del", before), wrap_in("ins", after))
+        if not self.side_by_side:
+            return Cells(_wrap_text(words.render(runs, "del", "ins", folds=True)))
+        old, new = (words.render(side, "del", "ins", folds=True) for side in (keep_old(runs), keep_new(runs)))
+        return Cells(old=_wrap_text(old), new=_wrap_text(new))
 
-    def _list(self, before: list[Any], after: list[Any], unit: str) -> Cells:
-        runs = aligned([plain(each, unit) for each in before], [plain(each, unit) for each in after], self.budget)
-        if not self.apart:
-            return Cells(joined(_elements(runs), ", "))
-        return Cells(old=joined(_elements(was(runs)), ", "), new=joined(_elements(now(runs)), ", "))
+    def _mark_list(self, before: list[Any], after: list[Any], unit: str) -> Cells:
+        runs = align(
+            [format_value(element, unit) for element in before],
+            [format_value(element, unit) for element in after],
+            self.budget,
+        )
+        if not self.side_by_side:
+            return Cells(join_html(_mark_elements(runs), ", "))
+        return Cells(
+            old=join_html(_mark_elements(keep_old(runs)), ", "), new=join_html(_mark_elements(keep_new(runs)), ", ")
+        )
 
 
-def _text(pieces: SafeString) -> SafeString:
+def _wrap_text(pieces: SafeString) -> SafeString:
     return format_html('<div class="text">{}</div>', pieces)
 
 
-def _elements(runs: Iterable[Run]) -> Iterator[SafeString]:
+def _mark_elements(runs: Iterable[Run]) -> Iterator[SafeString]:
     for run in runs:
         if run.is_equal:
-            yield from (marked("", each) for each in run.new)
+            yield from (wrap_in("", element) for element in run.new)
         else:
-            yield from (marked("del", each) for each in run.old)
-            yield from (marked("ins", each) for each in run.new)
+            yield from (wrap_in("del", element) for element in run.old)
+            yield from (wrap_in("ins", element) for element in run.new)
 
 
 def _is_number(value: Any) -> bool:

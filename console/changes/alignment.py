@@ -19,14 +19,14 @@ class Run(NamedTuple):
     new: Sequence[str]
 
 
-def was(runs: Iterable[Run]) -> list[Run]:
+def keep_old(runs: Iterable[Run]) -> list[Run]:
     """Return the runs of the old sequence."""
-    return [each if each.is_equal else Run(False, each.old, ()) for each in runs]
+    return [run if run.is_equal else Run(False, run.old, ()) for run in runs]
 
 
-def now(runs: Iterable[Run]) -> list[Run]:
+def keep_new(runs: Iterable[Run]) -> list[Run]:
     """Return the runs of the new sequence."""
-    return [each if each.is_equal else Run(False, (), each.new) for each in runs]
+    return [run if run.is_equal else Run(False, (), run.new) for run in runs]
 
 
 class Budget:
@@ -36,33 +36,33 @@ class Budget:
         self.left = comparisons
 
 
-def aligned(old: Sequence[str], new: Sequence[str], budget: Budget) -> list[Run]:
+def align(old: Sequence[str], new: Sequence[str], budget: Budget) -> list[Run]:
     """Return the runs of both sequences in order."""
     pairs: Pairs = []
-    at, place = 0, 0
-    for anchor, other in [*_anchors(old, new), (len(old), len(new))]:
-        found = _between(old[at:anchor], new[place:other], budget)
-        pairs += [(at + i, place + j) for i, j in found]
-        pairs.append((anchor, other))
-        at, place = anchor + 1, other + 1
-    return list(_runs(old, new, pairs))
+    old_start, new_start = 0, 0
+    for old_anchor, new_anchor in [*_find_anchors(old, new), (len(old), len(new))]:
+        matches = _match_between(old[old_start:old_anchor], new[new_start:new_anchor], budget)
+        pairs += [(old_start + i, new_start + j) for i, j in matches]
+        pairs.append((old_anchor, new_anchor))
+        old_start, new_start = old_anchor + 1, new_anchor + 1
+    return list(_group_runs(old, new, pairs))
 
 
-def _anchors(old: Sequence[str], new: Sequence[str]) -> Pairs:
+def _find_anchors(old: Sequence[str], new: Sequence[str]) -> Pairs:
     """Return the elements that occur exactly once in both sequences, as far as their order is the same."""
-    times, other_times = Counter(old), Counter(new)
-    places = {each: place for place, each in enumerate(old) if times[each] == other_times[each] == 1}
-    shared = [(places[each], place) for place, each in enumerate(new) if each in places]
-    return [shared[place] for place in find_longest_increasing([origin for origin, _ in shared])]
+    old_counts, new_counts = Counter(old), Counter(new)
+    old_indexes = {token: index for index, token in enumerate(old) if old_counts[token] == new_counts[token] == 1}
+    shared = [(old_indexes[token], index) for index, token in enumerate(new) if token in old_indexes]
+    return [shared[index] for index in find_longest_increasing([origin for origin, _ in shared])]
 
 
-def _between(old: Sequence[str], new: Sequence[str], budget: Budget) -> Pairs:
+def _match_between(old: Sequence[str], new: Sequence[str], budget: Budget) -> Pairs:
     """Match equal elements between two anchors: first at the start, then at the end, then with the fewest edits."""
     shorter = min(len(old), len(new))
     head = next((i for i in range(shorter) if old[i] != new[i]), shorter)
     rest = shorter - head
     tail = next((i for i in range(rest) if old[-1 - i] != new[-1 - i]), rest)
-    middle = _fewest_edits(old[head : len(old) - tail], new[head : len(new) - tail], budget)
+    middle = _match_with_fewest_edits(old[head : len(old) - tail], new[head : len(new) - tail], budget)
     return [
         *((i, i) for i in range(head)),
         *((head + i, head + j) for i, j in middle),
@@ -70,7 +70,7 @@ def _between(old: Sequence[str], new: Sequence[str], budget: Budget) -> Pairs:
     ]
 
 
-def _fewest_edits(old: Sequence[str], new: Sequence[str], budget: Budget) -> Pairs:
+def _match_with_fewest_edits(old: Sequence[str], new: Sequence[str], budget: Budget) -> Pairs:
     """Find the shortest edit script with Myers' algorithm. Return no matches if it is too long."""
     if not old or not new:
         return []
@@ -78,20 +78,20 @@ def _fewest_edits(old: Sequence[str], new: Sequence[str], budget: Budget) -> Pai
     for edits in range(min(MAX_EDITS, len(old) + len(new)) + 1):
         steps.append(dict(reach))
         for diagonal in range(-edits, edits + 1, 2):
-            i = _next(reach, diagonal, edits)
-            begun = i
+            i = _advance(reach, diagonal, edits)
+            start = i
             while i < len(old) and i - diagonal < len(new) and old[i] == new[i - diagonal]:
                 i += 1
-            budget.left -= 1 + i - begun
+            budget.left -= 1 + i - start
             reach[diagonal] = i
             if i == len(old) and i - diagonal == len(new):
-                return _walked_back(steps, i, i - diagonal)
+                return _backtrack(steps, i, i - diagonal)
         if budget.left < 0:
             break
     return []
 
 
-def _next(reach: dict[int, int], diagonal: int, edits: int) -> int:
+def _advance(reach: dict[int, int], diagonal: int, edits: int) -> int:
     """Return how far one more edit reaches on a diagonal, by inserting a new element or deleting an old one."""
     return reach[diagonal + 1] if _is_insertion(reach, diagonal, edits) else reach[diagonal - 1] + 1
 
@@ -100,7 +100,7 @@ def _is_insertion(reach: dict[int, int], diagonal: int, edits: int) -> bool:
     return diagonal == -edits or (diagonal != edits and reach[diagonal - 1] < reach[diagonal + 1])
 
 
-def _walked_back(steps: list[dict[int, int]], i: int, j: int) -> Pairs:
+def _backtrack(steps: list[dict[int, int]], i: int, j: int) -> Pairs:
     pairs = []
     for edits in range(len(steps) - 1, -1, -1):
         origin = i - j + (1 if _is_insertion(steps[edits], i - j, edits) else -1)
@@ -113,15 +113,15 @@ def _walked_back(steps: list[dict[int, int]], i: int, j: int) -> Pairs:
     return pairs[::-1]
 
 
-def _runs(old: Sequence[str], new: Sequence[str], pairs: Pairs) -> Iterator[Run]:
+def _group_runs(old: Sequence[str], new: Sequence[str], pairs: Pairs) -> Iterator[Run]:
     """Group the matches into runs. The last of `pairs` must be a sentinel beyond the end of both sequences."""
-    i = j = begun = 0
-    for at, place in pairs:
-        if (at, place) == (i, j) and at < len(old):
+    i = j = start = 0
+    for old_index, new_index in pairs:
+        if (old_index, new_index) == (i, j) and old_index < len(old):
             i, j = i + 1, j + 1
             continue
-        if begun < i:
-            yield Run(True, old[begun:i], old[begun:i])
-        if i < at or j < place:
-            yield Run(False, old[i:at], new[j:place])
-        begun, i, j = at, at + 1, place + 1
+        if start < i:
+            yield Run(True, old[start:i], old[start:i])
+        if i < old_index or j < new_index:
+            yield Run(False, old[i:old_index], new[j:new_index])
+        start, i, j = old_index, old_index + 1, new_index + 1

@@ -11,18 +11,18 @@ from registry.record import base, labels
 
 
 @dataclass(slots=True)
-class Room:
+class LineBudget:
     """The number of lines that still fit on the page."""
 
     left: int = 3_000
 
 
-def plain(value: Any, unit: str = "", widget: str = "") -> str:
+def format_value(value: Any, unit: str = "", widget: str = "") -> str:
     """Format a value or a list of values for display, with labels for choices and words for durations."""
     if isinstance(value, bool):
         return "yes" if value else "no"
     if isinstance(value, list):
-        return ", ".join(plain(each, unit, widget) for each in value)
+        return ", ".join(format_value(element, unit, widget) for element in value)
     if widget == "choice":
         return labels.format_choice(value)
     if widget == "duration":
@@ -31,11 +31,11 @@ def plain(value: Any, unit: str = "", widget: str = "") -> str:
     return f"{text}\N{NO-BREAK SPACE}{unit}" if unit else text
 
 
-def marked(mark: str, text: str) -> SafeString:
+def wrap_in(tag: str, text: str) -> SafeString:
     """Wrap text in an HTML element. An empty string stays empty."""
-    return format_html("<{0}>{1}</{0}>", mark_safe(mark), text) if mark else format_html("{}", text)  # noqa: S308
+    return format_html("<{0}>{1}</{0}>", mark_safe(tag), text) if tag else format_html("{}", text)  # noqa: S308
 
 
-def joined(pieces: Iterable[SafeString], between: str = "") -> SafeString:
+def join_html(pieces: Iterable[SafeString], separator: str = "") -> SafeString:
     """Join escaped pieces of HTML."""
-    return mark_safe(between.join(pieces))  # noqa: S308
+    return mark_safe(separator.join(pieces))  # noqa: S308

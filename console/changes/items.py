@@ -7,7 +7,7 @@ from typing import Any
 from django.utils.html import format_html, format_html_join
 from django.utils.safestring import SafeString
 
-from console.changes.html import Room, plain
+from console.changes.html import LineBudget, format_value
 from registry.record import labels
 
 MAX_ROW_LENGTH = 160
@@ -17,58 +17,64 @@ MAX_VALUES = 12
 
 def is_item(value: Any) -> bool:
     """Whether a value contains other values."""
-    return isinstance(value, dict) or (isinstance(value, list) and any(isinstance(each, dict) for each in value))
+    return isinstance(value, dict) or (isinstance(value, list) and any(isinstance(element, dict) for element in value))
 
 
-def item(kind: str, value: Any, room: Room) -> SafeString:
+def render_item(kind: str, value: Any, room: LineBudget) -> SafeString:
     """Render the item. `kind` is its CSS class."""
-    values = _values(value, "")
-    shown, folded = list(islice(values, MAX_VALUES)), list(islice(values, room.left))
+    values = _flatten(value, "")
+    visible, folded = list(islice(values, MAX_VALUES)), list(islice(values, room.left))
     room.left -= len(folded)
-    more = sum(1 for _ in values)
-    if not folded and not more:
-        return _pairs(shown, kind)
-    left_out = format_html('<p class="more">{} more are in the document.</p>', f"{more:,}") if more else ""
+    omitted_count = sum(1 for _ in values)
+    if not folded and not omitted_count:
+        return _render_pairs(visible, kind)
+    omitted_note = (
+        format_html('<p class="more">{} more are in the document.</p>', f"{omitted_count:,}") if omitted_count else ""
+    )
     return format_html(
         '{}<details class="fold"><summary>{} more values</summary><div>{}{}</div></details>',
-        _pairs(shown, kind),
-        f"{len(folded) + more:,}",
-        _pairs(folded, kind),
-        left_out,
+        _render_pairs(visible, kind),
+        f"{len(folded) + omitted_count:,}",
+        _render_pairs(folded, kind),
+        omitted_note,
     )
 
 
-def _pairs(values: Sequence[tuple[str, str]], kind: str) -> SafeString:
+def _render_pairs(values: Sequence[tuple[str, str]], kind: str) -> SafeString:
     rows = format_html_join("", "<div><dt>{}</dt><dd>{}</dd></div>", values)
     return format_html('<dl class="pairs small {}">{}</dl>', kind, rows)
 
 
-def _values(value: Any, name: str) -> Iterator[tuple[str, str]]:
+def _flatten(value: Any, name: str) -> Iterator[tuple[str, str]]:
     if isinstance(value, dict):
-        for key, inner in value.items():
-            yield from _values(
-                inner, f"{name}, {labels.format_field(key).lower()}" if name else labels.format_field(key)
+        for key, child in value.items():
+            yield from _flatten(
+                child, f"{name}, {labels.format_field(key).lower()}" if name else labels.format_field(key)
             )
     elif is_item(value):
-        for place, inner in enumerate(value, start=1):
-            yield from ([(f"{name} {place}", _row(inner))] if _is_row(inner) else _values(inner, f"{name} {place}"))
+        for position, child in enumerate(value, start=1):
+            yield from (
+                [(f"{name} {position}", _format_row(child))]
+                if _is_row(child)
+                else _flatten(child, f"{name} {position}")
+            )
     else:
-        yield name, plain(value)
+        yield name, format_value(value)
 
 
 def _is_row(value: Any) -> bool:
     """Whether an item is short enough for one line."""
     return (
         isinstance(value, dict)
-        and all(not isinstance(each, dict | list) for each in value.values())
-        and (sum(len(str(each)) for each in value.values()) < MAX_ROW_LENGTH)
+        and all(not isinstance(child, dict | list) for child in value.values())
+        and (sum(len(str(child)) for child in value.values()) < MAX_ROW_LENGTH)
     )
 
 
-def _row(value: dict[str, Any]) -> str:
+def _format_row(value: dict[str, Any]) -> str:
     return " · ".join(
-        (labels.format_field(key).lower() if each else f"not {labels.format_field(key).lower()}")
-        if isinstance(each, bool)
-        else plain(each)
-        for key, each in value.items()
+        (labels.format_field(key).lower() if child else f"not {labels.format_field(key).lower()}")
+        if isinstance(child, bool)
+        else format_value(child)
+        for key, child in value.items()
     )

@@ -12,10 +12,10 @@ from django.views.decorators.cache import never_cache
 from django.views.decorators.http import require_http_methods
 
 from console.dead_letters.letter_filters import LetterFilters
-from console.dead_letters.letters import readable
-from console.error_pages import status_of
-from console.numbers import number
-from console.people import signed_in
+from console.dead_letters.letters import get_readable_source
+from console.error_pages import get_status
+from console.numbers import parse_number
+from console.people import get_user
 from console.requests import PageRequest
 from registry.dead_letters import bulk_actions
 from registry.dead_letters.bulk_actions import MAX_AT_ONCE, BulkPreview, Confirmation
@@ -24,89 +24,91 @@ from registry.models import DeadLetterGroup, DeadLetterSource, Person
 
 
 @dataclass(frozen=True, slots=True)
-class Words:
+class ActionTexts:
     """The texts of an action: its label, its success message, and its effect."""
 
     verb: str
     done: str
-    follows: str
+    effect: str
     after: str = ""
     """The words that follow "messages" in the label."""
 
 
-WORDS: Mapping[str, Words] = {
-    "archive": Words("Archive", "archived", "They are closed. You can reopen them until their retention ends."),
-    "park": Words("Park", "parked", "They are set aside until someone reopens them."),
-    "reopen": Words("Reopen", "open again", "They are open again."),
-    "take": Words("Assign", "assigned to you", "They are assigned to you.", after="to me"),
-    "discard": Words("Discard", "discarded", "Their content is deleted permanently.", after="permanently"),
+ACTION_TEXTS: Mapping[str, ActionTexts] = {
+    "archive": ActionTexts("Archive", "archived", "They are closed. You can reopen them until their retention ends."),
+    "park": ActionTexts("Park", "parked", "They are set aside until someone reopens them."),
+    "reopen": ActionTexts("Reopen", "open again", "They are open again."),
+    "take": ActionTexts("Assign", "assigned to you", "They are assigned to you.", after="to me"),
+    "discard": ActionTexts("Discard", "discarded", "Their content is deleted permanently.", after="permanently"),
 }
 
 
 @never_cache
 @require_http_methods(["GET", "HEAD", "POST"])
-def every(request: PageRequest, source: int) -> HttpResponse:
+def bulk_action(request: PageRequest, source: int) -> HttpResponse:
     """GET shows what an action would do to all matching messages. POST applies it to the messages that were shown."""
-    by = signed_in(request)
-    held = readable(source, by)
-    asked = LetterFilters.of(request.GET, held)
-    act = request.GET.get("act") or "archive"
-    if act not in WORDS:
+    by = get_user(request)
+    letter_source = get_readable_source(source, by)
+    filters = LetterFilters.from_query(request.GET, letter_source)
+    action = request.GET.get("act") or "archive"
+    if action not in ACTION_TEXTS:
         raise Http404("Unknown action.")
     try:
-        rows = asked.letters(held, by)
+        rows = filters.letters(letter_source, by)
     except Invalid:
         # The list shows which filter is invalid.
-        return redirect(f"{reverse('letters', args=[held.pk])}?{request.GET.urlencode()}")
-    planned = bulk_actions.build_preview(held, rows, act, by=by)
-    refused: DomainError | None = None
+        return redirect(f"{reverse('letters', args=[letter_source.pk])}?{request.GET.urlencode()}")
+    plan = bulk_actions.build_preview(letter_source, rows, action, by=by)
+    refusal: DomainError | None = None
     if request.method == "POST":
         try:
-            return _swept(request, planned, asked, by)
+            return _apply(request, plan, filters, by)
         except NotAllowed:
             raise
-        except DomainError as problem:
-            refused = problem
-    group = DeadLetterGroup.objects.filter(source=held, pk=number(asked.texts["group"]) or 0).first()
+        except DomainError as error:
+            refusal = error
+    group = DeadLetterGroup.objects.filter(source=letter_source, pk=parse_number(filters.texts["group"]) or 0).first()
     context = {
-        "source": held,
+        "source": letter_source,
         "group": group,
-        "marked": asked.marked,
-        "filters": [words for words, _ in asked.chips(group)],
-        "sweep": planned,
-        "act": act,
-        "words": WORDS[act],
-        "tabs": [(name, words, _address(held, asked, name)) for name, words in WORDS.items()],
-        "back": _list(held, asked),
-        "first": _address(held, asked, "archive"),
-        "needs_reason": bulk_actions.BULK_ACTIONS[act].needs_reason,
+        "marked": filters.selected,
+        "filters": [label for label, _ in filters.chips(group)],
+        "sweep": plan,
+        "act": action,
+        "words": ACTION_TEXTS[action],
+        "tabs": [
+            (name, texts, _build_action_url(letter_source, filters, name)) for name, texts in ACTION_TEXTS.items()
+        ],
+        "back": _build_list_url(letter_source, filters),
+        "first": _build_action_url(letter_source, filters, "archive"),
+        "needs_reason": bulk_actions.BULK_ACTIONS[action].needs_reason,
         "most": MAX_AT_ONCE,
-        "refused": refused,
+        "refused": refusal,
         "why": request.POST.get("why", request.GET.get("why", "")),
     }
-    status = status_of(refused) if refused else HTTPStatus.OK
+    status = get_status(refusal) if refusal else HTTPStatus.OK
     return render(request, "console/dead_letters/all.html", context, status=status)
 
 
-def _swept(request: PageRequest, planned: BulkPreview, asked: LetterFilters, by: Person) -> HttpResponse:
+def _apply(request: PageRequest, plan: BulkPreview, filters: LetterFilters, by: Person) -> HttpResponse:
     """Apply the action and report the number of messages. If some are left, return to the same page. Raises
     DomainError.
     """
     posted = request.POST
-    seen = Confirmation(**{each.name: number(posted.get(each.name, "")) or 0 for each in fields(Confirmation)})
-    swept = bulk_actions.apply(planned, seen, reason=posted.get("why", ""), by=by)
-    letters = "message is" if swept.done == 1 else "messages are"
-    messages.success(request, f"{swept.done:,} {letters} {WORDS[planned.act].done}.")
-    if swept.error:
-        messages.warning(request, f"It then stopped. {swept.error.message} {swept.error.fix}")
-    if swept.error or not planned.is_whole:
-        return redirect(_address(planned.source, asked, planned.act))
-    return redirect(_list(planned.source, asked))
+    seen = Confirmation(**{field.name: parse_number(posted.get(field.name, "")) or 0 for field in fields(Confirmation)})
+    outcome = bulk_actions.apply(plan, seen, reason=posted.get("why", ""), by=by)
+    subject = "message is" if outcome.done == 1 else "messages are"
+    messages.success(request, f"{outcome.done:,} {subject} {ACTION_TEXTS[plan.act].done}.")
+    if outcome.error:
+        messages.warning(request, f"It then stopped. {outcome.error.message} {outcome.error.fix}")
+    if outcome.error or not plan.is_whole:
+        return redirect(_build_action_url(plan.source, filters, plan.act))
+    return redirect(_build_list_url(plan.source, filters))
 
 
-def _address(source: DeadLetterSource, asked: LetterFilters, act: str) -> str:
-    return f"{reverse('letters-all', args=[source.pk])}?{'&'.join(filter(None, (asked.query, f'act={act}')))}"
+def _build_action_url(source: DeadLetterSource, filters: LetterFilters, action: str) -> str:
+    return f"{reverse('letters-all', args=[source.pk])}?{'&'.join(filter(None, (filters.query, f'act={action}')))}"
 
 
-def _list(source: DeadLetterSource, asked: LetterFilters) -> str:
-    return reverse("letters", args=[source.pk]) + (f"?{asked.query}" if asked.query else "")
+def _build_list_url(source: DeadLetterSource, filters: LetterFilters) -> str:
+    return reverse("letters", args=[source.pk]) + (f"?{filters.query}" if filters.query else "")

@@ -7,8 +7,8 @@ from django.http import HttpResponse
 from django.shortcuts import get_object_or_404, render
 
 from console import charts
-from console.dead_letters.letters import COUNTED_UP_TO, placed
-from console.people import signed_in
+from console.dead_letters.letters import MAX_COUNT, select_sources
+from console.people import get_user
 from console.requests import PageRequest
 from registry import permissions
 from registry.dead_letters import actions, trends
@@ -19,51 +19,54 @@ from registry.models.letters import UNDECIDED, select_undecided
 from registry.services.monitoring import timeline
 from registry.services.monitoring.timeline import TimelineEntry
 
-BEFORE = timedelta(days=1)
+LOOKBACK = timedelta(days=1)
 MAX_CHANGES = 5
 
 
 def cause(request: PageRequest, source: int, group: int) -> HttpResponse:
-    by, held = signed_in(request), get_object_or_404(placed(), pk=source)
-    groups: Any = DeadLetterGroup.objects.filter(source=held)
-    found = get_object_or_404(
-        groups.annotate(opened=count_capped(select_undecided("group"), up_to=COUNTED_UP_TO)), pk=group
+    by, letter_source = get_user(request), get_object_or_404(select_sources(), pk=source)
+    groups: Any = DeadLetterGroup.objects.filter(source=letter_source)
+    letter_group = get_object_or_404(
+        groups.annotate(opened=count_capped(select_undecided("group"), up_to=MAX_COUNT)), pk=group
     )
-    trend = trends.load_group_trends([found.pk])[found.pk]
-    route = load_route(held)
-    letters: Any = DeadLetter.objects.filter(pk__in=_newest_of_each_state(found)).select_related("source")
+    trend = trends.load_group_trends([letter_group.pk])[letter_group.pk]
+    route = load_route(letter_source)
+    letters: Any = DeadLetter.objects.filter(pk__in=_select_newest_per_state(letter_group)).select_related("source")
     newest = letters.annotate(**route.build_failure_annotations()).order_by("-died_at", "-pk").first()
     clause = route.find_clause(newest.failed_status, newest.failed_code) if newest else None
-    may_read = permissions.may_read_messages(by, held.pk)
+    may_read = permissions.may_read_messages(by, letter_source.pk)
     context = {
-        "source": held,
-        "group": found,
-        "trend": charts.trend(trend, with_axes=True),
+        "source": letter_source,
+        "group": letter_group,
+        "trend": charts.draw_trend(trend, with_axes=True),
         "recent": trend.recent,
         "newest": newest,
         "shown": actions.get_masked_content(newest, by=by) if newest and may_read else None,
         "may_read": may_read,
         "clause": clause,
         "advice": advise(
-            open_count=found.opened, trend=trend, clause=clause, fails_schema=bool(newest and newest.schema_problem)
+            open_count=letter_group.opened,
+            trend=trend,
+            clause=clause,
+            fails_schema=bool(newest and newest.schema_problem),
         ),
-        "changes": _changes_before(held, found),
-        "counted_up_to": COUNTED_UP_TO,
+        "changes": _list_changes_before(letter_source, letter_group),
+        "counted_up_to": MAX_COUNT,
         "may_redrive": permissions.may_redrive(by),
     }
     return render(request, "console/dead_letters/cause_page.html", context)
 
 
-def _newest_of_each_state(group: DeadLetterGroup) -> Any:
+def _select_newest_per_state(group: DeadLetterGroup) -> Any:
     """Return the keys of the latest undecided messages. Reads each state separately, which an index makes fast."""
     letters = DeadLetter.objects.filter(group=group).order_by("-died_at", "-pk").values("pk")
     first, *others = (letters.filter(state=state)[:1] for state in UNDECIDED)
     return first.union(*others, all=True)
 
 
-def _changes_before(held: DeadLetterSource, group: DeadLetterGroup) -> list[TimelineEntry]:
+def _list_changes_before(source: DeadLetterSource, group: DeadLetterGroup) -> list[TimelineEntry]:
     """Return what happened in this environment in the day before the first failure, newest first."""
-    place, until = held.broker.environment, group.first_at
+    environment, until = source.broker.environment, group.first_at
     return timeline.list_latest(
-        held.integration_id, environment=place, since=until - BEFORE, until=until, limit=MAX_CHANGES
+        source.integration_id, environment=environment, since=until - LOOKBACK, until=until, limit=MAX_CHANGES
     )

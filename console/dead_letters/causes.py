@@ -8,12 +8,12 @@ from registry.dead_letters import failure_headers
 from registry.dead_letters.failure_headers import Failure
 from registry.dead_letters.masking import MaskedHeader
 
-MAX_OPEN = 8
+MAX_VISIBLE_DETAILS = 8
 """The number of details shown at first. The others can be expanded."""
 
 
 @dataclass(frozen=True, slots=True)
-class Died:
+class FailureDisplay:
     """Why a message failed, as shown on its page."""
 
     death: Failure
@@ -24,13 +24,13 @@ class Died:
     def details(self) -> list[tuple[str, str, datetime | None]]:
         """Each detail's name, its value as text, and its value as a datetime. One of the two values is empty."""
         return [
-            (name, "", told) if isinstance(told, datetime) else (name, str(told), None)
-            for name, told in self.death.details.items()
+            (name, "", detail) if isinstance(detail, datetime) else (name, str(detail), None)
+            for name, detail in self.death.details.items()
         ]
 
     @property
     def is_long(self) -> bool:
-        return len(self.death.details) > MAX_OPEN
+        return len(self.death.details) > MAX_VISIBLE_DETAILS
 
 
 @dataclass(frozen=True, slots=True)
@@ -45,14 +45,14 @@ class Row:
     """The bytes of a number in hexadecimal."""
 
 
-def died(headers: Sequence[MaskedHeader]) -> Died:
-    death = failure_headers.parse(tuple((each.name, each.raw_value) for each in headers))
-    return Died(death, failure_headers.explain_reason(death.reason))
+def describe_failure(headers: Sequence[MaskedHeader]) -> FailureDisplay:
+    failure = failure_headers.parse(tuple((header.name, header.raw_value) for header in headers))
+    return FailureDisplay(failure, failure_headers.explain_reason(failure.reason))
 
 
-def row(header: MaskedHeader) -> Row:
-    found = failure_headers.interpret_number(header.name, header.raw_value)
-    raw = header.raw_value.hex(" ") if found is not None and isinstance(header.raw_value, bytes) else ""
-    if isinstance(found, datetime):
-        return Row(header.name, header.value, at=found, raw=raw)
-    return Row(header.name, header.value, number="" if found is None else str(found), raw=raw)
+def build_row(header: MaskedHeader) -> Row:
+    decoded = failure_headers.interpret_number(header.name, header.raw_value)
+    raw = header.raw_value.hex(" ") if decoded is not None and isinstance(header.raw_value, bytes) else ""
+    if isinstance(decoded, datetime):
+        return Row(header.name, header.value, at=decoded, raw=raw)
+    return Row(header.name, header.value, number="" if decoded is None else str(decoded), raw=raw)

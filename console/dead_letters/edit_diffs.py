@@ -10,7 +10,7 @@ from django.utils.safestring import SafeString
 from console import visible_text
 from console.changes import lines, words
 from console.changes.alignment import Budget
-from console.changes.html import Room, marked
+from console.changes.html import LineBudget, wrap_in
 from console.comparison import SIGNS
 from registry.dead_letters import payloads
 from registry.dead_letters.edits.edit_diff import EditDiff, HeaderChange
@@ -20,7 +20,7 @@ from registry.models import DeadLetter, PayloadEdit
 
 MAX_MARKED_LENGTH = 2_000
 """The maximum length, in characters, of a header value that is compared word by word."""
-BODIES = {
+BODY_CHANGE_TEXTS = {
     "laid out": "Only the formatting changed.",
     "long": "Changed. Too long to compare here.",
     "hidden": "Changed. The content is hidden.",
@@ -43,7 +43,7 @@ class Row:
 
 
 @dataclass(frozen=True, slots=True)
-class Edited:
+class EditDisplay:
     """An edit with its changed rows, or None if the changes were not computed."""
 
     edit: PayloadEdit
@@ -55,64 +55,64 @@ class Edited:
     """The reason and the problem are without hidden values."""
 
 
-def edited(
-    letter: DeadLetter, edits: Iterable[PayloadEdit], found: Mapping[int, EditDiff], hidden: HiddenValues
-) -> list[Edited]:
+def describe_edits(
+    letter: DeadLetter, edits: Iterable[PayloadEdit], diffs: Mapping[int, EditDiff], hidden: HiddenValues
+) -> list[EditDisplay]:
     """Return the edits of a message in the given order, which must be newest first."""
     budget, wire_id = Budget(), letter.wire_id
     with suppress(Conflict):
         wire_id = payloads.decrypt_wire_id(letter)
     return [
-        Edited(
-            each,
-            rows(found[each.pk], budget) if each.pk in found else None,
-            is_newest=not place,
-            is_new_event=each.wire_id != wire_id,
-            reason=hidden.redact(each.reason),
-            schema_problem=hidden.redact(each.schema_problem or ""),
+        EditDisplay(
+            edit,
+            build_rows(diffs[edit.pk], budget) if edit.pk in diffs else None,
+            is_newest=not index,
+            is_new_event=edit.wire_id != wire_id,
+            reason=hidden.redact(edit.reason),
+            schema_problem=hidden.redact(edit.schema_problem or ""),
         )
-        for place, each in enumerate(edits)
+        for index, edit in enumerate(edits)
     ]
 
 
-def rows(mending: EditDiff, budget: Budget | None = None) -> tuple[Row, ...]:
+def build_rows(diff: EditDiff, budget: Budget | None = None) -> tuple[Row, ...]:
     """Return the changed headers, followed by the body."""
     budget = budget or Budget()
-    found = [Row(each.kind, each.name, _header(each, budget)) for each in mending.headers]
-    if mending.body != "same":
-        found.append(Row("changed", "", _body(mending, budget)))
-    if mending.hidden:
-        found.append(Row("changed", "", _hidden(mending.hidden)))
-    return tuple(found)
+    changed_rows = [Row(change.kind, change.name, _mark_header(change, budget)) for change in diff.headers]
+    if diff.body != "same":
+        changed_rows.append(Row("changed", "", _mark_body(diff, budget)))
+    if diff.hidden:
+        changed_rows.append(Row("changed", "", _describe_hidden(diff.hidden)))
+    return tuple(changed_rows)
 
 
-def _header(change: HeaderChange, budget: Budget) -> SafeString:
+def _mark_header(change: HeaderChange, budget: Budget) -> SafeString:
     before, after = change.before, change.after
     if before is not None and before == after:
         return escape("Another hidden value.")
     if max(len(before or ""), len(after or "")) > MAX_MARKED_LENGTH:
         return escape(f"{len(before or ''):,} characters became {len(after or ''):,}; too long to be compared here.")
     if before is None or after is None:
-        return visible_text.badged(marked("ins" if before is None else "del", after or before or ""))
-    runs = words.compared(before, after, budget)
+        return visible_text.add_badges(wrap_in("ins" if before is None else "del", after or before or ""))
+    runs = words.compare(before, after, budget)
     if runs:
-        return visible_text.badged(words.marks(runs, "del", "ins"))
-    arrow = format_html('{} <span class="arrow">→</span> {}', marked("del", before), marked("ins", after))
-    return visible_text.badged(arrow)
+        return visible_text.add_badges(words.render(runs, "del", "ins"))
+    arrow = format_html('{} <span class="arrow">→</span> {}', wrap_in("del", before), wrap_in("ins", after))
+    return visible_text.add_badges(arrow)
 
 
-def _body(mending: EditDiff, budget: Budget) -> SafeString:
-    if mending.body != "changed":
-        return escape(BODIES[mending.body])
-    found = lines.stretches(mending.before, mending.after, mending.language, budget)
-    if all(line.is_same for stretch in found for line in stretch.lines):
+def _mark_body(diff: EditDiff, budget: Budget) -> SafeString:
+    if diff.body != "changed":
+        return escape(BODY_CHANGE_TEXTS[diff.body])
+    hunks = lines.build_hunks(diff.before, diff.after, diff.language, budget)
+    if all(line.is_same for hunk in hunks for line in hunk.lines):
         return escape("Only the end of the last line changed.")
-    return visible_text.badged(
-        lines.shown(found, apart=False, budget=budget, room=Room(sum(len(each.lines) for each in found)))
+    return visible_text.add_badges(
+        lines.render(hunks, side_by_side=False, budget=budget, room=LineBudget(sum(len(hunk.lines) for hunk in hunks)))
     )
 
 
-def _hidden(paths: tuple[str, ...]) -> SafeString:
-    shown = ", ".join(paths[:10])
-    more = f" and {len(paths) - 10:,} more" if len(paths) > 10 else ""
-    return visible_text.badged(format_html("Another hidden value at <code>{}</code>{}.", shown, more))
+def _describe_hidden(paths: tuple[str, ...]) -> SafeString:
+    first_paths = ", ".join(paths[:10])
+    suffix = f" and {len(paths) - 10:,} more" if len(paths) > 10 else ""
+    return visible_text.add_badges(format_html("Another hidden value at <code>{}</code>{}.", first_paths, suffix))

@@ -13,7 +13,7 @@ KINDS_HELP = (
     "RabbitMQ: quorum, classic or stream. Redis Streams: the field that contains the body, if its name is not “body”."
     " Leave empty for other brokers."
 )
-LISTS = ("masked", "searchable", "origin_aliases")
+LIST_FIELDS = ("masked", "searchable", "origin_aliases")
 POLICIES = (("", "As in the design"), *DeadLetterSource.UnknownPolicy.choices)
 
 
@@ -39,16 +39,16 @@ class BrokerForm(forms.Form):
     )
     is_active = forms.BooleanField(required=False, initial=True, label="In use")
 
-    def __init__(self, *args: Any, held: Broker | None = None, **options: Any) -> None:
+    def __init__(self, *args: Any, broker: Broker | None = None, **kwargs: Any) -> None:
         names = ("slug", "environment", "kind", "url", "credentials", "is_active")
-        if held:
-            options["initial"] = {name: getattr(held, name) for name in names}
-        super().__init__(*args, **options)
+        if broker:
+            kwargs["initial"] = {name: getattr(broker, name) for name in names}
+        super().__init__(*args, **kwargs)
         for name in ("slug", "environment", "kind"):
-            self.fields[name].disabled = held is not None
+            self.fields[name].disabled = broker is not None
 
 
-class KeepingForm(forms.Form):
+class SourceSettingsForm(forms.Form):
     """How messages of a source are stored and redriven."""
 
     masked = forms.CharField(
@@ -90,7 +90,7 @@ class KeepingForm(forms.Form):
     units = {"retention_days": "days", "max_redrives": "times", "returns_within_seconds": "seconds"}
 
     @staticmethod
-    def initial_of(source: DeadLetterSource) -> dict[str, Any]:
+    def build_initial(source: DeadLetterSource) -> dict[str, Any]:
         names = (
             "retention_days",
             "max_redrives",
@@ -99,19 +99,19 @@ class KeepingForm(forms.Form):
             "partitioner",
             "is_active",
         )
-        lines = {name: "\n".join(getattr(source, name)) for name in LISTS}
+        lines = {name: "\n".join(getattr(source, name)) for name in LIST_FIELDS}
         return {name: getattr(source, name) for name in names} | lines
 
-    def as_said(self) -> dict[str, Any]:
+    def to_arguments(self) -> dict[str, Any]:
         """Return the values as the service expects them."""
-        given = self.cleaned_data
-        values = given | {name: given[name].splitlines() for name in LISTS}
+        cleaned = self.cleaned_data
+        values = cleaned | {name: cleaned[name].splitlines() for name in LIST_FIELDS}
         if not values.get("partitioner"):
             values.pop("partitioner", None)
         return values
 
 
-class KeptForm(KeepingForm):
+class EditSourceForm(SourceSettingsForm):
     """The same settings for an existing source. Sends only changed values, so that two users do not undo each other's
     work.
     """
@@ -121,16 +121,18 @@ class KeptForm(KeepingForm):
     )
 
     def __init__(self, posted: QueryDict | None, *, source: DeadLetterSource) -> None:
-        super().__init__(posted, initial=self.initial_of(source))
+        super().__init__(posted, initial=self.build_initial(source))
         self.source = source
         if source.broker.kind != Broker.Kind.KAFKA:
             del self.fields["partitioner"]
         for field in self.fields.values():
             field.show_hidden_initial = True
 
-    def as_said(self) -> dict[str, Any]:
-        said = super().as_said()
-        return {name: said[name] if name in self.changed_data else getattr(self.source, name) for name in said}
+    def to_arguments(self) -> dict[str, Any]:
+        arguments = super().to_arguments()
+        return {
+            name: arguments[name] if name in self.changed_data else getattr(self.source, name) for name in arguments
+        }
 
 
 class BrokerField(forms.ModelChoiceField):  # type: ignore[type-arg]  # generic for the checker only
@@ -140,7 +142,7 @@ class BrokerField(forms.ModelChoiceField):  # type: ignore[type-arg]  # generic 
         return f"{obj.slug}, {obj.environment.name} ({obj.get_kind_display()})"
 
 
-class SourceForm(KeepingForm):
+class SourceForm(SourceSettingsForm):
     """A new source: a topic, and where its failed messages are stored."""
 
     broker = BrokerField(Broker.objects.none(), empty_label="Choose…")
@@ -150,10 +152,10 @@ class SourceForm(KeepingForm):
     place_kind = forms.CharField(required=False, max_length=20, label="Kind of place", help_text=KINDS_HELP)
     field_order = ("broker", "topic", "topic_kind", "place", "place_kind")
 
-    def __init__(self, *args: Any, topics: list[str], **options: Any) -> None:
-        super().__init__(*args, **options)
+    def __init__(self, *args: Any, topics: list[str], **kwargs: Any) -> None:
+        super().__init__(*args, **kwargs)
         broker, topic = self.fields["broker"], self.fields["topic"]
         assert isinstance(broker, forms.ModelChoiceField)
         assert isinstance(topic, forms.ChoiceField)
         broker.queryset = Broker.objects.filter(is_active=True).select_related("environment")
-        topic.choices = [("", "Choose…"), *((each, each) for each in topics)]
+        topic.choices = [("", "Choose…"), *((name, name) for name in topics)]

@@ -15,11 +15,11 @@ from django.views.decorators.http import require_http_methods
 
 from console import visible_text
 from console.dead_letters import causes, edit_diffs, letter_history
-from console.dead_letters.edit_diffs import Edited
-from console.dead_letters.letters import ACTS
-from console.error_pages import problems_of, status_of
-from console.numbers import number
-from console.people import signed_in
+from console.dead_letters.edit_diffs import EditDisplay
+from console.dead_letters.letters import ACTIONS
+from console.error_pages import get_status, list_problems
+from console.numbers import parse_number
+from console.people import get_user
 from console.requests import PageRequest
 from registry import permissions
 from registry.dead_letters import actions, edits, sources
@@ -31,7 +31,7 @@ from registry.errors import DomainError
 from registry.models import DeadLetter, Person
 from registry.services.text import normalize_like_browser
 
-EDIT = "console/dead_letters/edit.html"
+EDIT_TEMPLATE = "console/dead_letters/edit.html"
 MAX_COMPARED = 3
 MAX_HIDDEN = 500
 """The maximum number of a message's hidden values that can be selected. To see more, download the message."""
@@ -43,7 +43,7 @@ BLANK_ROWS = 2
 TRACEPARENT = re.compile(r"[0-9a-f]{2}-([0-9a-f]{32})-[0-9a-f]{16}-[0-9a-f]{2}")
 """The header of W3C Trace Context, with the ID of the trace."""
 State = DeadLetter.State
-DECIDED_ON = (State.OPEN, State.UNCERTAIN, State.PARKED, State.ARCHIVED, State.PRESUMED_RESOLVED)
+DECIDABLE_STATES = (State.OPEN, State.UNCERTAIN, State.PARKED, State.ARCHIVED, State.PRESUMED_RESOLVED)
 """The states in which a user can decide about a message and give a reason."""
 
 
@@ -71,30 +71,30 @@ BLANK = FormRow("", "", is_new=True)
 @require_http_methods(["GET", "HEAD", "POST"])
 def letter(request: PageRequest, letter: int) -> HttpResponse:
     """Show one message without its hidden values, and the available actions."""
-    by = signed_in(request)
-    held = get_object_or_404(
+    by = get_user(request)
+    dead_letter = get_object_or_404(
         DeadLetter.objects.select_related("source__integration__in_force", "source__broker__environment", "assignee"),
         pk=letter,
         source__in=permissions.select_readable_sources(by),
     )
-    revealed, refused = "", None
-    posted, why = request.POST, request.POST.get("why", "")
+    revealed, refusal = "", None
+    posted, reason = request.POST, request.POST.get("why", "")
     if request.method == "POST":
         try:
             match posted.get("act"):
                 case "reveal":
-                    revealed = actions.reveal(held, posted.get("path", ""), reason=why, by=by)
+                    revealed = actions.reveal(dead_letter, posted.get("path", ""), reason=reason, by=by)
                 case "download":
-                    return _file(held, actions.download(held, reason=why, by=by))
+                    return _build_download(dead_letter, actions.download(dead_letter, reason=reason, by=by))
                 case _:
-                    return _acted(request, held, by)
-        except DomainError as problem:
-            refused = problem
-    context = _whole(held, by) | {"posted": posted, "act": posted.get("act"), "problems": []}
+                    return _apply_action(request, dead_letter, by)
+        except DomainError as error:
+            refusal = error
+    context = _build_context(dead_letter, by) | {"posted": posted, "act": posted.get("act"), "problems": []}
     context |= {"revealed": revealed[:MAX_SHOWN_LENGTH], "revealed_size": len(revealed)}
-    if refused:
-        context |= {"problems": problems_of(refused), "refused_at": _place(context)}
-    status = status_of(refused) if refused else HTTPStatus.OK
+    if refusal:
+        context |= {"problems": list_problems(refusal), "refused_at": _locate_error(context)}
+    status = get_status(refusal) if refusal else HTTPStatus.OK
     return render(request, "console/dead_letters/letter.html", context, status=status)
 
 
@@ -102,24 +102,30 @@ def letter(request: PageRequest, letter: int) -> HttpResponse:
 @require_http_methods(["GET", "HEAD", "POST"])
 def edit(request: PageRequest, letter: int) -> HttpResponse:
     """Edit the content to be redriven, starting from the previous edit or from the original message."""
-    by = signed_in(request)
-    held = get_object_or_404(DeadLetter.objects.select_related("source__integration__in_force"), pk=letter)
+    by = get_user(request)
+    dead_letter = get_object_or_404(DeadLetter.objects.select_related("source__integration__in_force"), pk=letter)
     permissions.require_letter_editor(by)
     if request.method == "POST":
-        return _edited(request, held, by)
-    edits.require_editable(held)
-    asked = request.GET.get("from", "")
-    start = edits.start(held, base=edits.ORIGINAL if asked == "original" else number(asked), by=by)
-    return render(request, EDIT, _form(held, start, seen=start.newest.pk if start.newest else edits.ORIGINAL))
+        return _save_edit(request, dead_letter, by)
+    edits.require_editable(dead_letter)
+    requested_base = request.GET.get("from", "")
+    start = edits.start(
+        dead_letter, base=edits.ORIGINAL if requested_base == "original" else parse_number(requested_base), by=by
+    )
+    return render(
+        request,
+        EDIT_TEMPLATE,
+        _build_form_context(dead_letter, start, seen=start.newest.pk if start.newest else edits.ORIGINAL),
+    )
 
 
-def _edited(request: PageRequest, held: DeadLetter, by: Person) -> HttpResponse:
+def _save_edit(request: PageRequest, dead_letter: DeadLetter, by: Person) -> HttpResponse:
     """Save the edit. If it is refused, show the form again with the typed values and the problems."""
-    posted, headers, body = request.POST, _typed_headers(request.POST), request.POST.get("body")
-    base, seen = (number(posted.get(name, "")) or edits.ORIGINAL for name in ("base", "seen"))
+    posted, headers, body = request.POST, _parse_headers(request.POST), request.POST.get("body")
+    base, seen = (parse_number(posted.get(name, "")) or edits.ORIGINAL for name in ("base", "seen"))
     try:
         edits.edit(
-            held,
+            dead_letter,
             body=body,
             headers=headers,
             reason=posted.get("reason", ""),
@@ -128,134 +134,151 @@ def _edited(request: PageRequest, held: DeadLetter, by: Person) -> HttpResponse:
             seen=seen,
             by=by,
         )
-    except EditedMeanwhile as clash:
-        theirs = edits.start(held, base=clash.newest.pk, by=by)
-        rows = edit_diffs.rows(edits.compare_input(theirs, body, headers))
-        more = {"clash": clash, "theirs": theirs, "rows": rows, "problems": []}
-        context = _form(held, edits.start(held, base=base, by=by), seen=clash.newest.pk, posted=posted) | more
-        return render(request, EDIT, context, status=status_of(clash))
-    except DomainError as refused:
-        context = _form(held, edits.start(held, base=base, by=by), seen=seen, posted=posted)
-        return render(request, EDIT, context | {"problems": problems_of(refused)}, status=status_of(refused))
+    except EditedMeanwhile as conflict:
+        theirs = edits.start(dead_letter, base=conflict.newest.pk, by=by)
+        rows = edit_diffs.build_rows(edits.compare_input(theirs, body, headers))
+        extra_context = {"clash": conflict, "theirs": theirs, "rows": rows, "problems": []}
+        context = (
+            _build_form_context(
+                dead_letter, edits.start(dead_letter, base=base, by=by), seen=conflict.newest.pk, posted=posted
+            )
+            | extra_context
+        )
+        return render(request, EDIT_TEMPLATE, context, status=get_status(conflict))
+    except DomainError as error:
+        context = _build_form_context(dead_letter, edits.start(dead_letter, base=base, by=by), seen=seen, posted=posted)
+        return render(request, EDIT_TEMPLATE, context | {"problems": list_problems(error)}, status=get_status(error))
     messages.success(request, "Saved. A redrive sends the edited message after a second person approves it.")
-    return redirect("letter", held.pk)
+    return redirect("letter", dead_letter.pk)
 
 
 @never_cache
 def raw(request: PageRequest, letter: int) -> HttpResponse:
     """Download the original body, if none of it is hidden."""
-    by = signed_in(request)
-    held = get_object_or_404(
+    by = get_user(request)
+    dead_letter = get_object_or_404(
         DeadLetter.objects.select_related("source__integration"),
         pk=letter,
         source__in=permissions.select_readable_sources(by),
     )
-    return _file(held, actions.download_unmasked(held, by=by))
+    return _build_download(dead_letter, actions.download_unmasked(dead_letter, by=by))
 
 
-def _file(held: DeadLetter, body: bytes) -> HttpResponse:
+def _build_download(dead_letter: DeadLetter, body: bytes) -> HttpResponse:
     """Return bytes as a download that browsers never display as a page."""
     headers = {
-        "Content-Disposition": f'attachment; filename="letter-{held.pk}.bin"',
+        "Content-Disposition": f'attachment; filename="letter-{dead_letter.pk}.bin"',
         "X-Content-Type-Options": "nosniff",
     }
     return HttpResponse(body, content_type="application/octet-stream", headers=headers)
 
 
-def _acted(request: PageRequest, held: DeadLetter, by: Person) -> HttpResponse:
+def _apply_action(request: PageRequest, dead_letter: DeadLetter, by: Person) -> HttpResponse:
     """Apply the requested action to one message. Raises DomainError."""
-    posted, act = request.POST, request.POST.get("act", "")
-    why = posted.get("why", "")
-    if act == "note":
-        actions.add_note(held, text=posted.get("text", ""), by=by)
+    posted, action = request.POST, request.POST.get("act", "")
+    reason = posted.get("why", "")
+    if action == "note":
+        actions.add_note(dead_letter, text=posted.get("text", ""), by=by)
         messages.success(request, "Note added.")
-    elif act in ("arrived", "lost"):
-        settled = actions.settle_uncertain(held, arrived=act == "arrived", reason=why, by=by)
+    elif action in ("arrived", "lost"):
+        settled = actions.settle_uncertain(dead_letter, arrived=action == "arrived", reason=reason, by=by)
         messages.success(request, f"It {actions.SETTLED_LABELS[settled.state]}.")
-    elif act in ACTS:
-        became, do = ACTS[act]
-        done = do(held.source, [held.pk], why, by)
+    elif action in ACTIONS:
+        new_state, apply = ACTIONS[action]
+        changed = apply(dead_letter.source, [dead_letter.pk], reason, by)
         messages.success(
-            request, f"The message is {became}." if done else "Someone changed it in the meantime. Check again."
+            request, f"The message is {new_state}." if changed else "Someone changed it in the meantime. Check again."
         )
     else:
         return render(request, "400.html", status=HTTPStatus.BAD_REQUEST)
-    return redirect("letter", held.pk)
+    return redirect("letter", dead_letter.pk)
 
 
-def _place(context: dict[str, Any]) -> str:
+def _locate_error(context: dict[str, Any]) -> str:
     """Return where on the page to show an error: next to the form it is about, if that form is on the page."""
     forms = {"reveal": ("hidden", context["hidden"]), "download": ("body", context["source"].masked)}
-    place, is_there = forms.get(context["act"], ("top", False))
-    return place if is_there and context["may_reveal"] and context["shown"].form != "gone" else "top"
+    place, is_on_page = forms.get(context["act"], ("top", False))
+    return place if is_on_page and context["may_reveal"] and context["shown"].form != "gone" else "top"
 
 
-def _whole(held: DeadLetter, by: Person) -> dict[str, Any]:
+def _build_context(dead_letter: DeadLetter, by: Person) -> dict[str, Any]:
     """Return the template context of a message's page."""
-    shown = actions.get_masked_content(held, by=by)
-    design = held.source.integration.in_force
-    tries = held.redrive_attempts.select_related("item__job__requested_by").defer("item__job__plan")
+    content = actions.get_masked_content(dead_letter, by=by)
+    design = dead_letter.source.integration.in_force
+    attempts = dead_letter.redrive_attempts.select_related("item__job__requested_by").defer("item__job__plan")
     return {
-        "letter": held,
-        "source": held.source,
-        "clause": _clause(held),
-        "shown": shown,
-        "died": causes.died(shown.headers),
-        "headers": [causes.row(each) for each in shown.headers],
-        "facts": {name: held.facts[name] for name in sources.list_searchable_names(held.source) if name in held.facts},
-        "trace": _trace(shown.headers),
+        "letter": dead_letter,
+        "source": dead_letter.source,
+        "clause": _find_clause(dead_letter),
+        "shown": content,
+        "died": causes.describe_failure(content.headers),
+        "headers": [causes.build_row(header) for header in content.headers],
+        "facts": {
+            name: dead_letter.facts[name]
+            for name in sources.list_searchable_names(dead_letter.source)
+            if name in dead_letter.facts
+        },
+        "trace": _find_trace_id(content.headers),
         "tracing": design.record.monitoring.tracing if design else None,
-        "hidden": [(path, visible_text.named(path)) for path in shown.hidden[:MAX_HIDDEN]],
-        "moves": letter_history.steps(held.moves.select_related("by").order_by("-version")[:MAX_MOVES]),
-        "notes": [(note, shown.values.redact(note.text)) for note in held.notes.select_related("by")[:MAX_NOTES]],
-        "edits": _edits(held, shown.values, by),
-        "tries": [(each, letter_history.outcome(each)) for each in tries.order_by("-number")[:MAX_MOVES]],
-        "lineage": _lineage(held),
+        "hidden": [(path, visible_text.replace_with_code_points(path)) for path in content.hidden[:MAX_HIDDEN]],
+        "moves": letter_history.build_steps(dead_letter.moves.select_related("by").order_by("-version")[:MAX_MOVES]),
+        "notes": [
+            (note, content.values.redact(note.text)) for note in dead_letter.notes.select_related("by")[:MAX_NOTES]
+        ],
+        "edits": _list_edits(dead_letter, content.values, by),
+        "tries": [
+            (attempt, letter_history.describe_outcome(attempt)) for attempt in attempts.order_by("-number")[:MAX_MOVES]
+        ],
+        "lineage": _list_lineage(dead_letter),
         "may_redrive": permissions.may_redrive(by),
-        "may_reopen": held.state in actions.REOPENABLE and shown.form != "gone",
-        "is_decided_on": held.state in DECIDED_ON,
+        "may_reopen": dead_letter.state in actions.REOPENABLE and content.form != "gone",
+        "is_decided_on": dead_letter.state in DECIDABLE_STATES,
         "may_reveal": permissions.may_reveal(by),
     }
 
 
-def _trace(headers: Iterable[MaskedHeader]) -> str:
+def _find_trace_id(headers: Iterable[MaskedHeader]) -> str:
     """Return the ID of the trace that the message belongs to, or an empty string."""
-    found = (TRACEPARENT.fullmatch(each.value.strip()) for each in headers if each.name.lower() == "traceparent")
-    return next((each[1] for each in found if each), "")
+    matches = (
+        TRACEPARENT.fullmatch(header.value.strip()) for header in headers if header.name.lower() == "traceparent"
+    )
+    return next((match[1] for match in matches if match), "")
 
 
-def _lineage(held: DeadLetter) -> list[DeadLetter]:
+def _list_lineage(dead_letter: DeadLetter) -> list[DeadLetter]:
     """Return all dead letters of the same message, oldest first, or an empty list if it failed only once."""
-    root = held.root_id or held.pk
-    found = DeadLetter.objects.filter(Q(pk=root) | Q(root=root)).order_by("pk")
-    rows = list(found.only("state", "died_at", "parent_id", "error_class", "reason")[:MAX_LINEAGE])
+    root = dead_letter.root_id or dead_letter.pk
+    relatives = DeadLetter.objects.filter(Q(pk=root) | Q(root=root)).order_by("pk")
+    rows = list(relatives.only("state", "died_at", "parent_id", "error_class", "reason")[:MAX_LINEAGE])
     return rows if len(rows) > 1 else []
 
 
-def _edits(held: DeadLetter, hidden: HiddenValues, by: Person) -> list[Edited]:
+def _list_edits(dead_letter: DeadLetter, hidden: HiddenValues, by: Person) -> list[EditDisplay]:
     """Return the edits, newest first. The newest one includes its changes."""
-    made: Any = held.edits.select_related("by").order_by("-pk")
-    newest = list(made[:MAX_COMPARED])
-    older = made.defer("body", "headers")[MAX_COMPARED:MAX_EDITS] if len(newest) == MAX_COMPARED else []
-    diffs = edits.diff_edits(held, newest, by=by) if newest else {}
-    return edit_diffs.edited(held, [*newest, *older], diffs, hidden)
+    all_edits: Any = dead_letter.edits.select_related("by").order_by("-pk")
+    newest = list(all_edits[:MAX_COMPARED])
+    older = all_edits.defer("body", "headers")[MAX_COMPARED:MAX_EDITS] if len(newest) == MAX_COMPARED else []
+    diffs = edits.diff_edits(dead_letter, newest, by=by) if newest else {}
+    return edit_diffs.describe_edits(dead_letter, [*newest, *older], diffs, hidden)
 
 
-def _form(held: DeadLetter, start: EditStart, *, seen: int, posted: QueryDict | None = None) -> dict[str, Any]:
+def _build_form_context(
+    dead_letter: DeadLetter, start: EditStart, *, seen: int, posted: QueryDict | None = None
+) -> dict[str, Any]:
     """Return the form's context: the starting values of an edit, or the typed values."""
-    fields = [FormRow(each.name, each.value, each.fixed_because, each.is_locked) for each in start.headers]
+    fields = [FormRow(header.name, header.value, header.fixed_because, header.is_locked) for header in start.headers]
     body = normalize_like_browser(start.shown.body)
     if posted is not None:
-        known, left_out = dict(enumerate(fields)), posted.getlist("leave")
+        fields_by_index, left_out = dict(enumerate(fields)), posted.getlist("leave")
         fields = [
-            replace(known.get(place, BLANK), name=name, value=value, is_left_out=str(place) in left_out)
-            for place, (name, value) in enumerate(_rows(posted))
+            replace(fields_by_index.get(index, BLANK), name=name, value=value, is_left_out=str(index) in left_out)
+            for index, (name, value) in enumerate(_parse_rows(posted))
         ]
         body = normalize_like_browser(posted.get("body", body))
-    blank = [BLANK] * max(0, BLANK_ROWS - sum(each.is_new for each in fields))
+    blank = [BLANK] * max(0, BLANK_ROWS - sum(field.is_new for field in fields))
     return {
-        "letter": held,
-        "source": held.source,
+        "letter": dead_letter,
+        "source": dead_letter.source,
         "start": start,
         "seen": seen,
         "body": body,
@@ -264,18 +287,18 @@ def _form(held: DeadLetter, start: EditStart, *, seen: int, posted: QueryDict | 
     }
 
 
-def _rows(posted: QueryDict) -> list[tuple[str, str]]:
+def _parse_rows(posted: QueryDict) -> list[tuple[str, str]]:
     return list(zip(posted.getlist("name"), posted.getlist("value"), strict=False))
 
 
-def _typed_headers(posted: QueryDict) -> list[tuple[str, str]]:
+def _parse_headers(posted: QueryDict) -> list[tuple[str, str]]:
     """Return the typed headers without removed and empty ones."""
     left_out = posted.getlist("leave")
-    return [each for place, each in enumerate(_rows(posted)) if any(each) and str(place) not in left_out]
+    return [row for index, row in enumerate(_parse_rows(posted)) if any(row) and str(index) not in left_out]
 
 
-def _clause(held: DeadLetter) -> Clause | None:
+def _find_clause(dead_letter: DeadLetter) -> Clause | None:
     """Return the clause of the design in force that advises against a redrive, if there is one."""
-    route = load_route(held.source)
-    found: Any = DeadLetter.objects.filter(pk=held.pk).annotate(**route.build_failure_annotations())
-    return route.find_forbidding_clause(*found.values_list("failed_status", "failed_code").get())
+    route = load_route(dead_letter.source)
+    annotated: Any = DeadLetter.objects.filter(pk=dead_letter.pk).annotate(**route.build_failure_annotations())
+    return route.find_forbidding_clause(*annotated.values_list("failed_status", "failed_code").get())

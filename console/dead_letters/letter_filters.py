@@ -10,8 +10,8 @@ from django.http import QueryDict
 
 from console import visible_text
 from console.list_pages import MAX_CHOICES, Choice
-from console.listings import plain
-from console.numbers import number
+from console.listings import clean_param
+from console.numbers import parse_number
 from registry.dead_letters import sources
 from registry.dead_letters.redrives.selector import AGES, Selector, parse_facts
 from registry.errors import Invalid
@@ -20,7 +20,7 @@ from registry.models.letters import DeadLetterQuerySet
 from registry.record.findings import Problem
 
 MAX_LENGTH = 300
-ERRORS_OFFERED = 50
+MAX_ERROR_CHOICES = 50
 State = DeadLetter.State
 LABELS: Mapping[str, str] = {
     "q": "Holds",
@@ -37,7 +37,7 @@ LABELS: Mapping[str, str] = {
     "letters": "Messages",
 }
 """Labels of the filters."""
-TEXTS = [each for each in LABELS if each != "letters"]
+TEXT_FILTERS = [name for name in LABELS if name != "letters"]
 
 
 @dataclass(frozen=True, slots=True)
@@ -46,21 +46,21 @@ class LetterFilters:
 
     texts: Mapping[str, str]
     facts: Mapping[str, str]
-    nameless: str = ""
+    unnamed_value: str = ""
     """A value that was typed without choosing its field."""
-    marked: tuple[str, ...] = ()
+    selected: tuple[str, ...] = ()
     """The numbers of the selected messages. If empty, all matching messages are meant."""
 
     @classmethod
-    def of(cls, query: QueryDict, source: DeadLetterSource) -> "LetterFilters":
+    def from_query(cls, query: QueryDict, source: DeadLetterSource) -> "LetterFilters":
         """Read the filters from a query. Facts are written as `fact=tenant=nl`; a form adds one as `fact_name` and
         `fact_value`.
         """
-        facts = parse_facts((plain(each, max_length=2 * MAX_LENGTH) for each in query.getlist("fact")), source)
-        name, value = (plain(query.get(each, ""), max_length=MAX_LENGTH) for each in ("fact_name", "fact_value"))
+        facts = parse_facts((clean_param(fact, max_length=2 * MAX_LENGTH) for fact in query.getlist("fact")), source)
+        name, value = (clean_param(query.get(key, ""), max_length=MAX_LENGTH) for key in ("fact_name", "fact_value"))
         facts |= {name: value} if name else {}
-        texts = {each: plain(query.get(each, ""), max_length=MAX_LENGTH) for each in TEXTS}
-        return cls(texts, facts, "" if name else value, _numbers(query))
+        texts = {key: clean_param(query.get(key, ""), max_length=MAX_LENGTH) for key in TEXT_FILTERS}
+        return cls(texts, facts, "" if name else value, _parse_numbers(query))
 
     @property
     def state(self) -> str:
@@ -68,30 +68,30 @@ class LetterFilters:
 
     @property
     def has_any(self) -> bool:
-        return any(self.texts.values()) or bool(self.facts or self.marked)
+        return any(self.texts.values()) or bool(self.facts or self.selected)
 
-    def selector(self, source: DeadLetterSource, by: Person) -> Selector:
+    def build_selector(self, source: DeadLetterSource, by: Person) -> Selector:
         """Return the selector for these filters, without the state. Raises Invalid."""
         if self.state and self.state not in State.values:
             raise Invalid([Problem("state", "is not a message state", "Choose an option from the list.")])
-        if self.nameless:
+        if self.unnamed_value:
             raise Invalid([Problem("fact_name", "is missing", "Choose the field or header whose value you typed.")])
-        given: dict[str, Any] = {name: value for name, value in self.texts.items() if name != "state"}
-        given |= {"facts": self.facts, "group": number(self.texts["group"]) or self.texts["group"]}
-        given["letters"] = [number(each) or each for each in self.marked]
-        return Selector.read(given, by=by).require_searchable(source)
+        criteria: dict[str, Any] = {name: value for name, value in self.texts.items() if name != "state"}
+        criteria |= {"facts": self.facts, "group": parse_number(self.texts["group"]) or self.texts["group"]}
+        criteria["letters"] = [parse_number(key) or key for key in self.selected]
+        return Selector.read(criteria, by=by).require_searchable(source)
 
     def letters(self, source: DeadLetterSource, by: Person) -> DeadLetterQuerySet:
         """Return the matching messages, unordered. Raises Invalid."""
-        rows = self.selector(source, by).select(source)
+        rows = self.build_selector(source, by).select(source)
         return rows.of_state(self.state) if self.state else rows
 
     @property
     def query(self) -> str:
         """The canonical query string of these filters."""
-        said = [(name, value) for name, value in self.texts.items() if value]
-        said += [("letters", ",".join(self.marked))] if self.marked else []
-        return urlencode(said + [("fact", each) for each in self.kept])
+        params = [(name, value) for name, value in self.texts.items() if value]
+        params += [("letters", ",".join(self.selected))] if self.selected else []
+        return urlencode(params + [("fact", fact) for fact in self.kept])
 
     @property
     def kept(self) -> list[str]:
@@ -103,44 +103,46 @@ class LetterFilters:
         for name, value in self.texts.items():
             if value:
                 yield (
-                    f"{LABELS[name]}: {in_words(name, value, group)}",
+                    f"{LABELS[name]}: {describe_value(name, value, group)}",
                     replace(self, texts={**self.texts, name: ""}).query,
                 )
-        if self.marked:
-            yield f"Messages: {len(self.marked):,} by hand", replace(self, marked=()).query
+        if self.selected:
+            yield f"Messages: {len(self.selected):,} by hand", replace(self, selected=()).query
         for name, value in self.facts.items():
-            others = {each: told for each, told in self.facts.items() if each != name}
+            others = {key: other_value for key, other_value in self.facts.items() if key != name}
             yield f"{name}: {value}", replace(self, facts=others).query
 
 
-def _numbers(query: QueryDict) -> tuple[str, ...]:
+def _parse_numbers(query: QueryDict) -> tuple[str, ...]:
     """Read message numbers, given either as `letters=1,2` or as repeated parameters."""
-    told = ",".join(query.getlist("letters"))
-    return tuple(dict.fromkeys(each.strip() for each in told.split(",") if each.strip()))
+    text = ",".join(query.getlist("letters"))
+    return tuple(dict.fromkeys(part.strip() for part in text.split(",") if part.strip()))
 
 
-def menus(source: DeadLetterSource, asked: LetterFilters) -> dict[str, Any]:
+def build_menus(source: DeadLetterSource, filters: LetterFilters) -> dict[str, Any]:
     """Return the choices for the list's filters."""
     groups = DeadLetterGroup.objects.filter(source=source).exclude(error_class="").order_by("-last_at", "-pk")
-    errors = groups.values_list("error_class", flat=True)[:ERRORS_OFFERED]
+    errors = groups.values_list("error_class", flat=True)[:MAX_ERROR_CHOICES]
     return {
         "states": State.choices,
         "ages": [(value, label) for value, (label, *_) in AGES.items()],
         # Options cannot contain badges for invisible characters. Errors that need one can be found through their cause.
-        "errors": dict.fromkeys(each for each in errors if visible_text.named(each) == each),
-        "assignees": _assignees(source, asked.texts["assignee"]),
+        "errors": dict.fromkeys(
+            error_class for error_class in errors if visible_text.replace_with_code_points(error_class) == error_class
+        ),
+        "assignees": _list_assignees(source, filters.texts["assignee"]),
         "fact_names": sources.list_searchable_names(source),
     }
 
 
-def _assignees(source: DeadLetterSource, chosen: str) -> list[Choice]:
-    held = DeadLetter.objects.filter(source=source, assignee=OuterRef("pk"))
-    holding = Person.objects.filter(Exists(held)).order_by("username")[:MAX_CHOICES]
-    known = {ME: "Me", NOBODY: "Nobody"} | {each.username: each.name for each in holding}
-    return list(({chosen: chosen} | known if chosen and chosen not in known else known).items())
+def _list_assignees(source: DeadLetterSource, selected: str) -> list[Choice]:
+    assigned = DeadLetter.objects.filter(source=source, assignee=OuterRef("pk"))
+    assignees = Person.objects.filter(Exists(assigned)).order_by("username")[:MAX_CHOICES]
+    choices = {ME: "Me", NOBODY: "Nobody"} | {person.username: person.name for person in assignees}
+    return list(({selected: selected} | choices if selected and selected not in choices else choices).items())
 
 
-def in_words(name: str, value: Any, group: DeadLetterGroup | None) -> str:
+def describe_value(name: str, value: Any, group: DeadLetterGroup | None) -> str:
     """Describe the value of a filter."""
     if name == "state":
         return str(dict(State.choices).get(value, value)).lower()

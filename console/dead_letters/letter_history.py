@@ -6,8 +6,8 @@ from dataclasses import dataclass
 from registry.models import DeadLetter, LetterMove, RedriveAttempt
 
 State = DeadLetter.State
-Tried = RedriveAttempt.State
-BECAME: Mapping[str, str] = {
+AttemptState = RedriveAttempt.State
+STATE_TEXTS: Mapping[str, str] = {
     State.QUEUED: "added to a redrive",
     State.PUBLISHING: "being sent",
     State.PUBLISHED: "confirmed by the broker",
@@ -20,7 +20,7 @@ BECAME: Mapping[str, str] = {
     State.DISCARDED: "content deleted",
     State.EXPIRED: "content deleted after its retention period",
 }
-OPENED: Mapping[str, str] = {
+OPENING_TEXTS: Mapping[str, str] = {
     "": "collected",
     State.QUEUED: "removed from its redrive",
     State.PUBLISHING: "not sent",
@@ -30,11 +30,11 @@ OPENED: Mapping[str, str] = {
     State.PRESUMED_RESOLVED: "reopened",
 }
 OUTCOMES: Mapping[str, str] = {
-    Tried.CLAIMED: "being sent",
-    Tried.CONFIRMED: "its broker confirmed it",
-    Tried.REFUSED: "refused",
-    Tried.UNKNOWN: "delivery uncertain",
-    Tried.RETURNED: "sent",
+    AttemptState.CLAIMED: "being sent",
+    AttemptState.CONFIRMED: "its broker confirmed it",
+    AttemptState.REFUSED: "refused",
+    AttemptState.UNKNOWN: "delivery uncertain",
+    AttemptState.RETURNED: "sent",
 }
 
 
@@ -47,19 +47,19 @@ class Step:
     words: str
 
 
-def steps(moves: Iterable[LetterMove]) -> list[Step]:
-    return [Step(each, _label(each.became), _words(each)) for each in moves]
+def build_steps(moves: Iterable[LetterMove]) -> list[Step]:
+    return [Step(move, _get_label(move.became), _describe_move(move)) for move in moves]
 
 
-def outcome(attempt: RedriveAttempt) -> str:
+def describe_outcome(attempt: RedriveAttempt) -> str:
     return OUTCOMES.get(attempt.state, attempt.get_state_display().lower())
 
 
-def _label(state: str) -> str:
+def _get_label(state: str) -> str:
     return str(State(state).label) if state in State.values else state
 
 
-def _words(move: LetterMove) -> str:
+def _describe_move(move: LetterMove) -> str:
     if move.was == "" and move.became != State.OPEN:
-        return f"collected, and {BECAME.get(move.became, move.became)}"
-    return OPENED.get(move.was, "open") if move.became == State.OPEN else BECAME.get(move.became, "")
+        return f"collected, and {STATE_TEXTS.get(move.became, move.became)}"
+    return OPENING_TEXTS.get(move.was, "open") if move.became == State.OPEN else STATE_TEXTS.get(move.became, "")

@@ -19,10 +19,10 @@ from django.views.decorators.http import require_http_methods
 from console import charts
 from console.dead_letters import letter_filters, letters_export
 from console.dead_letters.letter_filters import LetterFilters
-from console.error_pages import problems_of, status_of
-from console.listings import MAX_CURSOR_LENGTH, plain
-from console.numbers import number
-from console.people import signed_in
+from console.error_pages import get_status, list_problems
+from console.listings import MAX_CURSOR_LENGTH, clean_param
+from console.numbers import parse_number
+from console.people import get_user
 from console.requests import PageRequest
 from registry import permissions
 from registry.dead_letters import actions, edits, guarantees, reading_modes, trends
@@ -33,8 +33,8 @@ from registry.models.letters import UNDECIDED, select_undecided
 from registry.record.findings import Problem
 
 MAX_SOURCES = 200
-COUNTED_UP_TO = 1_000
-GROUPS_SHOWN = 25
+MAX_COUNT = 1_000
+GROUPS_PER_PAGE = 25
 HOUR, DAY, WEEK = timedelta(hours=1), timedelta(days=1), timedelta(weeks=1)
 AGES = (
     ("Under an hour", HOUR, None),
@@ -43,63 +43,64 @@ AGES = (
     ("Older", None, WEEK),
 )
 State = DeadLetter.State
-LIST = "console/dead_letters/letters.html"
-Act = Callable[[DeadLetterSource, Iterable[int], str, Person], int]
-ACTS: Mapping[str, tuple[str, Act]] = {
-    "park": ("parked", lambda source, keys, why, by: actions.park(source, keys, reason=why, by=by)),
-    "reopen": ("open again", lambda source, keys, why, by: actions.reopen(source, keys, reason=why, by=by)),
-    "archive": ("archived", lambda source, keys, why, by: actions.archive(source, keys, reason=why, by=by)),
-    "take": ("assigned to you", lambda source, keys, why, by: actions.assign(source, keys, to=by, by=by)),
-    "leave": ("assigned to no one", lambda source, keys, why, by: actions.assign(source, keys, to=None, by=by)),
+LIST_TEMPLATE = "console/dead_letters/letters.html"
+Action = Callable[[DeadLetterSource, Iterable[int], str, Person], int]
+ACTIONS: Mapping[str, tuple[str, Action]] = {
+    "park": ("parked", lambda source, keys, reason, by: actions.park(source, keys, reason=reason, by=by)),
+    "reopen": ("open again", lambda source, keys, reason, by: actions.reopen(source, keys, reason=reason, by=by)),
+    "archive": ("archived", lambda source, keys, reason, by: actions.archive(source, keys, reason=reason, by=by)),
+    "take": ("assigned to you", lambda source, keys, reason, by: actions.assign(source, keys, to=by, by=by)),
+    "leave": ("assigned to no one", lambda source, keys, reason, by: actions.assign(source, keys, to=None, by=by)),
 }
 
 
 def dead_letters(request: PageRequest) -> HttpResponse:
     """List all sources, those with the oldest messages first."""
-    signed_in(request)
-    found = placed().annotate(opened=count_capped(select_undecided("source"), up_to=COUNTED_UP_TO))
+    get_user(request)
+    queryset = select_sources().annotate(opened=count_capped(select_undecided("source"), up_to=MAX_COUNT))
     # If the broker does not report the age of its oldest message, the age recorded in the registry is used.
-    rows = list(found.order_by(Coalesce("oldest_at", "open_since").asc(nulls_last=True), "pk")[: MAX_SOURCES + 1])
+    rows = list(queryset.order_by(Coalesce("oldest_at", "open_since").asc(nulls_last=True), "pk")[: MAX_SOURCES + 1])
     context = {
         "sources": rows[:MAX_SOURCES],
-        "charts": {key: charts.day(counts) for key, counts in trends.load_depths(each.pk for each in rows).items()},
+        "charts": {key: charts.draw_day(counts) for key, counts in trends.load_depths(row.pk for row in rows).items()},
         "is_cut": len(rows) > MAX_SOURCES,
-        "counted_up_to": COUNTED_UP_TO,
+        "counted_up_to": MAX_COUNT,
     }
     return render(request, "console/dead_letters/sources.html", context)
 
 
 def source(request: PageRequest, source: int) -> HttpResponse:
     """Show one source: how it is read, its number of messages, their causes, and its redrives."""
-    by, held = signed_in(request), get_object_or_404(placed(), pk=source)
-    cursor = plain(request.GET.get("cursor", ""), max_length=MAX_CURSOR_LENGTH)
+    by, letter_source = get_user(request), get_object_or_404(select_sources(), pk=source)
+    cursor = clean_param(request.GET.get("cursor", ""), max_length=MAX_CURSOR_LENGTH)
     newest = DeadLetter.objects.filter(group=OuterRef("pk"), state=State.OPEN).order_by("-died_at", "-pk").values("pk")
-    seen: Any = DeadLetterGroup.objects.filter(source=held)
-    groups = seen.annotate(
-        opened=count_capped(select_undecided("group"), up_to=COUNTED_UP_TO), newest=Subquery(newest[:1])
+    all_groups: Any = DeadLetterGroup.objects.filter(source=letter_source)
+    groups = all_groups.annotate(
+        opened=count_capped(select_undecided("group"), up_to=MAX_COUNT), newest=Subquery(newest[:1])
     )
-    page = paginate(groups, order="-last_at", cursor=cursor, size=GROUPS_SHOWN)
-    route, levels = load_route(held), trends.load_source_levels(held)
-    states, ages = _counted(held)
-    most = max(count for _, count in ages)
+    page = paginate(groups, order="-last_at", cursor=cursor, size=GROUPS_PER_PAGE)
+    route, levels = load_route(letter_source), trends.load_source_levels(letter_source)
+    states, ages = _count_letters(letter_source)
+    peak = max(count for _, count in ages)
     context = {
-        "source": held,
-        "risk": reading_modes.describe_risk(held, held.mode),
+        "source": letter_source,
+        "risk": reading_modes.describe_risk(letter_source, letter_source.mode),
         "grade": guarantees.get_redrive_guarantee(route),
-        "depths": charts.depths(levels),
-        "oldest": charts.ages(levels),
-        "ages": [(name, count, charts.share(count, most)) for name, count in ages] if most else [],
+        "depths": charts.draw_depths(levels),
+        "oldest": charts.draw_ages(levels),
+        "ages": [(name, count, charts.draw_share(count, peak)) for name, count in ages] if peak else [],
         "page": page,
         "trends": {
-            key: charts.trend(each) for key, each in trends.load_group_trends(row.pk for row in page.rows).items()
+            key: charts.draw_trend(trend)
+            for key, trend in trends.load_group_trends(row.pk for row in page.rows).items()
         },
         "silence": route.no_clause_reason,
-        "clauses": _clauses(route, [each.newest for each in page.rows if each.newest]),
+        "clauses": _find_clauses(route, [group.newest for group in page.rows if group.newest]),
         "states": states,
-        "counted_up_to": COUNTED_UP_TO,
-        "redrives": held.redrives.select_related("requested_by").order_by("-requested_at", "-pk")[:5],
-        "may_read": permissions.may_read_messages(by, held.pk),
-        "may_keep": permissions.may_manage_sources(by, held.integration),
+        "counted_up_to": MAX_COUNT,
+        "redrives": letter_source.redrives.select_related("requested_by").order_by("-requested_at", "-pk")[:5],
+        "may_read": permissions.may_read_messages(by, letter_source.pk),
+        "may_keep": permissions.may_manage_sources(by, letter_source.integration),
         "may_redrive": permissions.may_redrive(by),
     }
     return render(request, "console/dead_letters/source.html", context)
@@ -107,117 +108,125 @@ def source(request: PageRequest, source: int) -> HttpResponse:
 
 @never_cache
 @require_http_methods(["GET", "HEAD", "POST"])
-def found(request: PageRequest, source: int) -> HttpResponse:
+def letter_list(request: PageRequest, source: int) -> HttpResponse:
     """List the matching messages of a source, with the actions for selected ones."""
-    by = signed_in(request)
-    held = readable(source, by)
-    refused: DomainError | None = None
+    by = get_user(request)
+    letter_source = get_readable_source(source, by)
+    refusal: DomainError | None = None
     if request.method == "POST":
         try:
-            return _act(request, held, by, back=request.get_full_path())
+            return _apply_action(request, letter_source, by, return_url=request.get_full_path())
         except NotAllowed:
             raise
-        except DomainError as problem:
-            refused = problem
-    asked = LetterFilters.of(request.GET, held)
-    page, problems = _page(held, asked, by, plain(request.GET.get("cursor", ""), max_length=MAX_CURSOR_LENGTH))
+        except DomainError as error:
+            refusal = error
+    filters = LetterFilters.from_query(request.GET, letter_source)
+    page, problems = _load_page(
+        letter_source, filters, by, clean_param(request.GET.get("cursor", ""), max_length=MAX_CURSOR_LENGTH)
+    )
     group, may_redrive = None, permissions.may_redrive(by)
-    if key := number(asked.texts["group"]):
-        group = DeadLetterGroup.objects.filter(source=held, pk=key).first()
+    if key := parse_number(filters.texts["group"]):
+        group = DeadLetterGroup.objects.filter(source=letter_source, pk=key).first()
     context = {
-        "source": held,
-        "asked": asked,
-        "chips": list(asked.chips(group)),
+        "source": letter_source,
+        "asked": filters,
+        "chips": list(filters.chips(group)),
         "group": group,
         "problems": problems,
         "page": page,
-        "menus": letter_filters.menus(held, asked),
+        "menus": letter_filters.build_menus(letter_source, filters),
         "may_redrive": may_redrive,
-        "may_redrive_all": may_redrive and held.reads and asked.state in ("", State.OPEN),
-        "fixed": {each.letter_id: each for each in edits.select_newest([row.pk for row in page.rows])},
-        "refused": problems_of(refused) if refused else [],
-        "marked": _marked(request),
+        "may_redrive_all": may_redrive and letter_source.reads and filters.state in ("", State.OPEN),
+        "fixed": {edit.letter_id: edit for edit in edits.select_newest([row.pk for row in page.rows])},
+        "refused": list_problems(refusal) if refusal else [],
+        "marked": _parse_selected_keys(request),
         "why": request.POST.get("why", ""),
     }
-    return render(request, LIST, context, status=status_of(refused) if refused else HTTPStatus.OK)
+    return render(request, LIST_TEMPLATE, context, status=get_status(refusal) if refusal else HTTPStatus.OK)
 
 
 def export(request: PageRequest, source: int, format: str) -> HttpResponseBase:  # noqa: A002 - the address's word
     """Export the matching messages as a file."""
-    by = signed_in(request)
-    held = readable(source, by)
-    asked = LetterFilters.of(request.GET, held)
-    return letters_export.letters(request, asked.letters(held, by), format)
+    by = get_user(request)
+    letter_source = get_readable_source(source, by)
+    filters = LetterFilters.from_query(request.GET, letter_source)
+    return letters_export.export(request, filters.letters(letter_source, by), format)
 
 
-def placed() -> Any:
+def select_sources() -> Any:
     return DeadLetterSource.objects.with_related().defer("sealed_key")
 
 
-def readable(source: int, by: Person) -> DeadLetterSource:
+def get_readable_source(source: int, by: Person) -> DeadLetterSource:
     """Return the source if the user may read its messages, or raise Http404."""
-    found: DeadLetterSource = get_object_or_404(placed() & permissions.select_readable_sources(by), pk=source)
-    return found
+    letter_source: DeadLetterSource = get_object_or_404(
+        select_sources() & permissions.select_readable_sources(by), pk=source
+    )
+    return letter_source
 
 
-def _clauses(route: Route, keys: list[int]) -> dict[int, Clause]:
+def _find_clauses(route: Route, keys: list[int]) -> dict[int, Clause]:
     """Return the clauses of the design in force about the errors of these messages, where there are any."""
-    found: Any = DeadLetter.objects.filter(pk__in=keys)
-    failed = found.annotate(**route.build_failure_annotations())
-    said = failed.values_list("pk", "failed_status", "failed_code")
-    return {key: clause for key, status, code in said if (clause := route.find_clause(status, code))}
+    letters: Any = DeadLetter.objects.filter(pk__in=keys)
+    failed = letters.annotate(**route.build_failure_annotations())
+    failures = failed.values_list("pk", "failed_status", "failed_code")
+    return {key: clause for key, status, code in failures if (clause := route.find_clause(status, code))}
 
 
-def _counted(held: DeadLetterSource) -> tuple[list[tuple[DeadLetter.State, int]], list[tuple[str, int]]]:
+def _count_letters(letter_source: DeadLetterSource) -> tuple[list[tuple[DeadLetter.State, int]], list[tuple[str, int]]]:
     """Count the messages by state, and the undecided ones by age.
 
-    Counting stops at `COUNTED_UP_TO + 1`, which means that there are more than `COUNTED_UP_TO`.
+    Counting stops at `COUNTED_UP_TO + 1`, which means that there are more than `MAX_COUNT`.
     """
     now = timezone.now()
     of_source = DeadLetter.objects.filter(source=OuterRef("pk")).order_by()
-    asked = {str(each): of_source.filter(state=each) for each in State}
+    querysets = {str(state): of_source.filter(state=state) for state in State}
     for name, since, until in AGES:
         aged = of_source.filter(state__in=UNDECIDED)
         aged = aged.filter(died_at__gt=now - since) if since else aged
-        asked[name] = aged.filter(died_at__lte=now - until) if until else aged
-    bounded = [count_capped(rows.values("pk"), up_to=COUNTED_UP_TO) for rows in asked.values()]
-    counts = {f"count_{place}": count for place, count in enumerate(bounded)}
-    row = DeadLetterSource.objects.filter(pk=held.pk).annotate(**counts).values_list(*counts).get()
-    found = dict(zip(asked, row, strict=True))
-    return [(each, found[each]) for each in State if found[each]], [(name, found[name]) for name, _, _ in AGES]
+        querysets[name] = aged.filter(died_at__lte=now - until) if until else aged
+    bounded = [count_capped(rows.values("pk"), up_to=MAX_COUNT) for rows in querysets.values()]
+    counts = {f"count_{index}": count for index, count in enumerate(bounded)}
+    row = DeadLetterSource.objects.filter(pk=letter_source.pk).annotate(**counts).values_list(*counts).get()
+    totals = dict(zip(querysets, row, strict=True))
+    return [(state, totals[state]) for state in State if totals[state]], [(name, totals[name]) for name, _, _ in AGES]
 
 
-def _page(
-    held: DeadLetterSource, asked: LetterFilters, by: Person, cursor: str
+def _load_page(
+    letter_source: DeadLetterSource, filters: LetterFilters, by: Person, cursor: str
 ) -> tuple[Page[DeadLetter], list[Problem]]:
     """Return the matching messages, or an empty page with the reasons if a filter is invalid."""
     try:
-        return asked.selector(held, by).page(held, state=asked.state, cursor=cursor), []
-    except Invalid as refused:
-        if any(each.path == "cursor" for each in refused.problems):
+        return filters.build_selector(letter_source, by).page(letter_source, state=filters.state, cursor=cursor), []
+    except Invalid as error:
+        if any(problem.path == "cursor" for problem in error.problems):
             raise
-        return Page([]), refused.problems
+        return Page([]), error.problems
 
 
-def _marked(request: PageRequest) -> list[int]:
-    return [key for each in request.POST.getlist("letter") if (key := number(each))]
+def _parse_selected_keys(request: PageRequest) -> list[int]:
+    return [key for text in request.POST.getlist("letter") if (key := parse_number(text))]
 
 
-def _act(request: PageRequest, held: DeadLetterSource, by: Person, *, back: str) -> HttpResponse:
+def _apply_action(
+    request: PageRequest, letter_source: DeadLetterSource, by: Person, *, return_url: str
+) -> HttpResponse:
     """Apply the requested action to the selected messages and report their number. Raises DomainError."""
-    keys, why = _marked(request), request.POST.get("why", "")
-    act = request.POST.get("act", "")
+    keys, reason = _parse_selected_keys(request), request.POST.get("why", "")
+    action = request.POST.get("act", "")
     if not keys:
         raise DomainError("No messages selected.", "Select messages, then choose an action.")
-    named = ",".join(map(str, keys))
-    if act == "redrive":
-        return redirect(reverse("redrive-new", args=[held.pk], query={"letters": named}))
-    if act == "discard":
+    key_list = ",".join(map(str, keys))
+    if action == "redrive":
+        return redirect(reverse("redrive-new", args=[letter_source.pk], query={"letters": key_list}))
+    if action == "discard":
         # Discarding cannot be undone, so another page first shows its effect and the number of messages.
-        return redirect(reverse("letters-all", args=[held.pk], query={"act": act, "letters": named, "why": why}))
-    if act not in ACTS:
+        return redirect(
+            reverse("letters-all", args=[letter_source.pk], query={"act": action, "letters": key_list, "why": reason})
+        )
+    if action not in ACTIONS:
         return render(request, "400.html", status=HTTPStatus.BAD_REQUEST)
-    became, do = ACTS[act]
-    done = do(held, keys, why, by)
-    messages.success(request, f"{done:,} of {len(keys):,} {became}.")
-    return redirect(back)
+    new_state, apply = ACTIONS[action]
+    changed_count = apply(letter_source, keys, reason, by)
+    messages.success(request, f"{changed_count:,} of {len(keys):,} {new_state}.")
+    return redirect(return_url)

@@ -6,7 +6,7 @@ from django.db.models import QuerySet
 from django.http.response import HttpResponseBase
 
 from console.requests import PageRequest
-from console.sheets import Row, writer_of
+from console.sheets import Row, make_writer
 from registry import streaming
 from registry.models import DeadLetter
 
@@ -16,12 +16,12 @@ LETTER_COLUMNS = (
 )
 
 
-def letters(request: PageRequest, found: QuerySet[DeadLetter], format: str) -> HttpResponseBase:  # noqa: A002
+def export(request: PageRequest, queryset: QuerySet[DeadLetter], format: str) -> HttpResponseBase:  # noqa: A002
     """Export dead letters as CSV or JSON, without their content."""
-    write = writer_of(request, format, "dead letters")
-    rows = found.order_by("-died_at", "-id").values(*LETTER_COLUMNS)
-    return write("dead-letters", map(_letter, streaming.iterate(rows)))
+    write = make_writer(request, format, "dead letters")
+    rows = queryset.order_by("-died_at", "-id").values(*LETTER_COLUMNS)
+    return write("dead-letters", map(_serialize_row, streaming.iterate(rows)))
 
 
-def _letter(row: Row) -> Row:
+def _serialize_row(row: Row) -> Row:
     return {name: value.isoformat() if isinstance(value, datetime) else value for name, value in row.items()}

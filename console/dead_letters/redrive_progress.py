@@ -10,11 +10,11 @@ from registry.dead_letters.redrives.waves import WAVES
 from registry.models import RedriveJob
 
 WIDTH, HEIGHT = 1_000, 10
-NAMES = ("One message", "Ten more", "The rest")
+WAVE_NAMES = ("One message", "Ten more", "The rest")
 
 
 @dataclass(frozen=True, slots=True)
-class Part:
+class Segment:
     """The number of messages in one state, and how that state is drawn."""
 
     state: str
@@ -34,61 +34,68 @@ class Wave:
     """One of "done", "now" and "later"."""
 
 
-def parts(progress: Progress) -> tuple[Part, ...]:
+def build_segments(progress: Progress) -> tuple[Segment, ...]:
     """Return the number of messages in each state, in the order of processing, with skipped ones last."""
     return (
-        Part("sent", "Sent", progress.sent, "done"),
-        Part("sending", "Sending", progress.sending, "half"),
-        Part("uncertain", "Uncertain", progress.uncertain, "warning"),
-        Part("refused", "Refused", progress.refused, "error"),
-        Part("waiting", "Waiting", progress.waiting, "dashed"),
-        Part("cancelled", "Cancelled", progress.cancelled, "cross"),
-        Part("skipped", "Skipped", progress.skipped, "past"),
+        Segment("sent", "Sent", progress.sent, "done"),
+        Segment("sending", "Sending", progress.sending, "half"),
+        Segment("uncertain", "Uncertain", progress.uncertain, "warning"),
+        Segment("refused", "Refused", progress.refused, "error"),
+        Segment("waiting", "Waiting", progress.waiting, "dashed"),
+        Segment("cancelled", "Cancelled", progress.cancelled, "cross"),
+        Segment("skipped", "Skipped", progress.skipped, "past"),
     )
 
 
-def outcomes(progress: Progress) -> tuple[Part, ...]:
+def build_outcomes(progress: Progress) -> tuple[Segment, ...]:
     """Return the known outcomes of the messages that were sent."""
     return (
-        Part("resolved", "Processed", progress.resolved, "done"),
-        Part("presumed_resolved", "Presumed processed", progress.presumed_resolved, "outline"),
-        Part("came_back", "Failed again", progress.came_back, "down"),
+        Segment("resolved", "Processed", progress.resolved, "done"),
+        Segment("presumed_resolved", "Presumed processed", progress.presumed_resolved, "outline"),
+        Segment("came_back", "Failed again", progress.came_back, "down"),
     )
 
 
-def waves(job: RedriveJob, progress: Progress) -> list[Wave]:
+def build_waves(job: RedriveJob, progress: Progress) -> list[Wave]:
     """Return the waves, each with its progress. Waves without messages are left out."""
-    begun, start, found = progress.total - progress.waiting - progress.cancelled, 0, []
-    for place, end in enumerate((*WAVES, progress.total)):
+    started, start, waves = progress.total - progress.waiting - progress.cancelled, 0, []
+    for index, end in enumerate((*WAVES, progress.total)):
         total = max(0, min(end, progress.total) - start)
-        done = max(0, min(begun - start, total))
+        started_in_wave = max(0, min(started - start, total))
         if total:
-            found.append(Wave(NAMES[place], total, done, _state(job, place, is_full=done == total)))
+            waves.append(
+                Wave(
+                    WAVE_NAMES[index],
+                    total,
+                    started_in_wave,
+                    _get_wave_state(job, index, is_full=started_in_wave == total),
+                )
+            )
         start = min(end, progress.total)
-    return found
+    return waves
 
 
-def bar(parts: tuple[Part, ...]) -> SafeString:
+def draw_bar(segments: tuple[Segment, ...]) -> SafeString:
     """Draw all parts as one bar, with the counts as text for screen readers."""
-    drawn = [each for each in parts if each.state != "skipped" and each.count]
-    total = sum(each.count for each in drawn)
-    words = ", ".join(f"{each.count:,} {each.label.lower()}" for each in drawn) or "nothing yet"
-    shares, at = [], 0.0
-    for each in drawn:
-        wide = round(each.count / total * WIDTH, 2)
-        shares.append((each.state, round(at, 2), wide, HEIGHT))
-        at += wide
+    visible = [segment for segment in segments if segment.state != "skipped" and segment.count]
+    total = sum(segment.count for segment in visible)
+    description = ", ".join(f"{segment.count:,} {segment.label.lower()}" for segment in visible) or "nothing yet"
+    shares, x = [], 0.0
+    for segment in visible:
+        width = round(segment.count / total * WIDTH, 2)
+        shares.append((segment.state, round(x, 2), width, HEIGHT))
+        x += width
     return format_html(
         '<svg class="shares" viewBox="0 0 {} {}" preserveAspectRatio="none" role="img" aria-label="{}">{}</svg>',
         WIDTH,
         HEIGHT,
-        words,
+        description,
         format_html_join("", '<rect class="is-{}" x="{}" y="0" width="{}" height="{}"/>', shares),
     )
 
 
-def _state(job: RedriveJob, place: int, *, is_full: bool) -> str:
-    if place < job.wave or (is_full and job.state == RedriveJob.State.FINISHED):
+def _get_wave_state(job: RedriveJob, index: int, *, is_full: bool) -> str:
+    if index < job.wave or (is_full and job.state == RedriveJob.State.FINISHED):
         return "done"
-    moving = (RedriveJob.State.CANARY, RedriveJob.State.RUNNING, RedriveJob.State.PAUSED)
-    return "now" if place == job.wave and job.state in moving else "later"
+    active_states = (RedriveJob.State.CANARY, RedriveJob.State.RUNNING, RedriveJob.State.PAUSED)
+    return "now" if index == job.wave and job.state in active_states else "later"

@@ -1,45 +1,56 @@
 """Converts record types to form controls, and typed text back to data. The code is the same for all sections."""
 
-from .acts import Acted, act, exemplify
-from .controls import Content, Control, Field, Group, Items, Said, contents, element_id, labels_of, walk
-from .form import control_at, focus_at, form
-from .merged_changes import Brought, bring
-from .partial_save import as_saved
+from .acts import ActionResult, apply_action, fill_example
+from .controls import (
+    Control,
+    Field,
+    Group,
+    Items,
+    ListMessage,
+    TocEntry,
+    build_element_id,
+    build_toc,
+    walk,
+    walk_with_labels,
+)
+from .form import build_form, find_control, find_focus
+from .merged_changes import MergedText, merge_into_text
+from .partial_save import restore_invalid_values
 from .pasting import paste
-from .specs import Kind, Spec, choices_in, section_spec, specs
-from .text import Reading, Text, as_text, posted_text, read, value_of, without_blank_items
+from .specs import Kind, Spec, get_section_spec, get_specs, list_suggestion_kinds
+from .text import ParsedSection, Text, drop_blank_items, parse_control, parse_text, read_posted_text, section_to_text
 
 __all__ = [
-    "Acted",
-    "Brought",
-    "Content",
+    "ActionResult",
     "Control",
     "Field",
     "Group",
     "Items",
     "Kind",
-    "Reading",
-    "Said",
+    "ListMessage",
+    "MergedText",
+    "ParsedSection",
     "Spec",
     "Text",
-    "act",
-    "as_saved",
-    "as_text",
-    "bring",
-    "choices_in",
-    "contents",
-    "control_at",
-    "element_id",
-    "exemplify",
-    "focus_at",
-    "form",
-    "labels_of",
+    "TocEntry",
+    "apply_action",
+    "build_element_id",
+    "build_form",
+    "build_toc",
+    "drop_blank_items",
+    "fill_example",
+    "find_control",
+    "find_focus",
+    "get_section_spec",
+    "get_specs",
+    "list_suggestion_kinds",
+    "merge_into_text",
+    "parse_control",
+    "parse_text",
     "paste",
-    "posted_text",
-    "read",
-    "section_spec",
-    "specs",
-    "value_of",
+    "read_posted_text",
+    "restore_invalid_values",
+    "section_to_text",
     "walk",
-    "without_blank_items",
+    "walk_with_labels",
 ]

@@ -11,11 +11,11 @@ from registry.importers.synonyms import to_template_columns
 from registry.importers.template import TABLES, find_table_for_list, split_row
 from registry.quantities import UnclearQuantity
 
-from .specs import Spec, specs, written
+from .specs import Spec, format_for_control, get_specs
 
-__all__ = ["Column", "Head", "head_of", "plain", "said"]
+__all__ = ["Column", "Header", "normalize_label", "parse_cell", "parse_header"]
 
-Reads = Callable[[str], dict[str, Any] | None]
+CellParser = Callable[[str], dict[str, Any] | None]
 
 
 @dataclass(frozen=True, slots=True)
@@ -24,7 +24,7 @@ class Column:
 
     label: str
     spec: Spec | None = None
-    reads: Reads | None = None
+    reads: CellParser | None = None
 
     @property
     def is_known(self) -> bool:
@@ -33,7 +33,7 @@ class Column:
 
 
 @dataclass(frozen=True, slots=True)
-class Head:
+class Header:
     """The header row of a pasted table."""
 
     place: str
@@ -43,42 +43,46 @@ class Head:
     @property
     def unknown(self) -> tuple[str, ...]:
         """The columns that the list does not have."""
-        return tuple(each.label for each in self.columns if each.label and not each.is_known)
+        return tuple(column.label for column in self.columns if column.label and not column.is_known)
 
     def rows(self, cells: Sequence[str]) -> list[tuple[str, ...]]:
         """Split a row into several if one of its cells contains several items."""
         return split_row(self.place, self.words, cells) if self.place else [tuple(cells)]
 
 
-def head_of(spec: Spec, cells: Sequence[str]) -> Head | None:
+def parse_header(spec: Spec, cells: Sequence[str]) -> Header | None:
     """Return the columns named in a first row, or None if it is not a header row."""
     place = find_table_for_list(spec.name) or ""
     words = tuple(to_template_columns(place, cells))
-    known = {each.name: each for each in specs(spec.inner)}
-    named = {plain(word): each for each in reversed(known.values()) for word in (each.name, each.label)}
+    specs_by_name = {field.name: field for field in get_specs(spec.inner)}
+    specs_by_label = {
+        normalize_label(word): field for field in reversed(specs_by_name.values()) for word in (field.name, field.label)
+    }
     readers = TABLES[place][1] if place else {}
-    by_field = {each.field: each for each in readers.values() if isinstance(each, FieldParser)}
+    by_field = {reader.field: reader for reader in readers.values() if isinstance(reader, FieldParser)}
     columns = []
     for cell, word in zip(cells, words, strict=True):
-        own, reads = named.get(plain(cell)), readers.get(word)
-        if own is None and isinstance(reads, FieldParser):
-            own = known[reads.field]
-        columns.append(Column(cell, own, reads or by_field.get(own.name if own else "")))
-    hits = sum(each.is_known for each in columns)
-    return Head(place, words, tuple(columns)) if hits >= 2 and hits * 2 >= sum(bool(cell) for cell in cells) else None
+        column_spec, parser = specs_by_label.get(normalize_label(cell)), readers.get(word)
+        if column_spec is None and isinstance(parser, FieldParser):
+            column_spec = specs_by_name[parser.field]
+        columns.append(Column(cell, column_spec, parser or by_field.get(column_spec.name if column_spec else "")))
+    hits = sum(column.is_known for column in columns)
+    return Header(place, words, tuple(columns)) if hits >= 2 and hits * 2 >= sum(bool(cell) for cell in cells) else None
 
 
-def said(column: Column, cell: str, known: Sequence[Spec]) -> dict[str, str]:
+def parse_cell(column: Column, cell: str, field_specs: Sequence[Spec]) -> dict[str, str]:
     """Parse a cell in the template's format into text for the list's controls. Other formats return nothing."""
     try:
         values = column.reads(cell) if column.reads else None
     except UnclearQuantity:
         return {}
     return {
-        each.name: written(each, values[each.name]) for each in known if values and values.get(each.name) is not None
+        spec.name: format_for_control(spec, values[spec.name])
+        for spec in field_specs
+        if values and values.get(spec.name) is not None
     }
 
 
-def plain(word: str) -> str:
+def normalize_label(label: str) -> str:
     """Normalize a label: ignore case, spaces, dashes, slashes and text in parentheses."""
-    return re.sub(r"[\s_/-]+|\([^)]*\)", "", unicodedata.normalize("NFKC", word)).casefold()
+    return re.sub(r"[\s_/-]+|\([^)]*\)", "", unicodedata.normalize("NFKC", label)).casefold()

@@ -5,7 +5,7 @@ from dataclasses import dataclass
 
 from registry.record.findings import Finding, Problem, Severity
 
-from .specs import Kind, Spec, section_spec, specs
+from .specs import Kind, Spec, get_section_spec, get_specs
 
 MAX_TABLE_COLUMNS = 7
 
@@ -32,7 +32,7 @@ class Control:
     @property
     def id(self) -> str:
         """The element's id. Related elements add a suffix."""
-        return element_id(self.name)
+        return build_element_id(self.name)
 
     @property
     def label(self) -> str:
@@ -52,14 +52,18 @@ class Control:
     @property
     def choices(self) -> tuple[tuple[str, str], ...]:
         """The choices. An unknown current value is added at the end."""
-        known = self.spec.choices
-        return known if not self.text or self.text in dict(known) else (*known, (self.text, f"{self.text} (unknown)"))
+        options = self.spec.choices
+        return (
+            options
+            if not self.text or self.text in dict(options)
+            else (*options, (self.text, f"{self.text} (unknown)"))
+        )
 
     @property
     def yes_no(self) -> tuple[tuple[str, str], ...]:
         """Yes and No. An unknown current value is added at the end."""
-        known = (("yes", "Yes"), ("no", "No"))
-        return known if self.text in ("yes", "no", "") else (*known, (self.text, f"{self.text} (unknown)"))
+        options = (("yes", "Yes"), ("no", "No"))
+        return options if self.text in ("yes", "no", "") else (*options, (self.text, f"{self.text} (unknown)"))
 
     @property
     def is_area(self) -> bool:
@@ -67,7 +71,7 @@ class Control:
         return self.kind in ("prose", "code", "lines")
 
     @property
-    def is_telling(self) -> bool:
+    def fits_summary(self) -> bool:
         """Whether the value is short enough for the summary of a collapsed block."""
         return self.kind in ("line", "choice") and 0 < len(self.text.strip()) <= 60
 
@@ -79,8 +83,8 @@ class Control:
     @property
     def rows(self) -> int:
         """The initial number of lines of a text area."""
-        least, most = {"code": (4, 18), "prose": (3, 10)}.get(self.kind, (2, 8))
-        return max(least, min(most, self.text.count("\n") + 1 + len(self.text) // 90))
+        min_rows, max_rows = {"code": (4, 18), "prose": (3, 10)}.get(self.kind, (2, 8))
+        return max(min_rows, min(max_rows, self.text.count("\n") + 1 + len(self.text) // 90))
 
 
 @dataclass(frozen=True, slots=True)
@@ -103,7 +107,7 @@ class Group:
     @property
     def id(self) -> str:
         """The element's id."""
-        return element_id(self.name)
+        return build_element_id(self.name)
 
     @property
     def label(self) -> str:
@@ -112,57 +116,59 @@ class Group:
     @property
     def is_compact(self) -> bool:
         """Whether the group has only short fields, so that it fits on a card in a grid."""
-        return all(isinstance(each, Control) and each.spec.is_short for each in self.fields)
+        return all(isinstance(field, Control) and field.spec.is_short for field in self.fields)
 
     @property
     def is_side_by_side(self) -> bool:
         """Whether several of its groups are compact, so that they are shown side by side."""
-        return sum(isinstance(each, Group) and each.is_compact for each in self.fields) > 1
+        return sum(isinstance(field, Group) and field.is_compact for field in self.fields) > 1
 
     @property
     def controls(self) -> tuple[Control, ...]:
         """The controls directly in this group."""
-        return tuple(each for each in self.fields if isinstance(each, Control))
+        return tuple(field for field in self.fields if isinstance(field, Control))
 
     @property
     def parts(self) -> tuple["Group | Items", ...]:
         """The groups and lists directly in this group."""
-        return tuple(each for each in self.fields if not isinstance(each, Control))
+        return tuple(field for field in self.fields if not isinstance(field, Control))
 
     @property
     def is_stated(self) -> bool:
         """Whether any field in the group has a value."""
-        return any(each.is_stated for each in self.fields)
+        return any(field.is_stated for field in self.fields)
 
     @property
     def is_of_protocol(self) -> bool:
         """Whether each of its fields belongs to one protocol only."""
-        return all(each.spec.protocol for each in self.fields)
+        return all(field.spec.protocol for field in self.fields)
 
     @property
     def count(self) -> int:
         """The number of fields with a value, at all levels."""
-        return sum(bool(each.text.strip()) if isinstance(each, Control) else each.count for each in self.fields)
+        return sum(bool(field.text.strip()) if isinstance(field, Control) else field.count for field in self.fields)
 
     @property
     def notes(self) -> int:
         """The number of problems and findings, at all levels."""
-        return _own_notes(self) + sum(_own_notes(e) if isinstance(e, Control) else e.notes for e in self.fields)
+        return _count_own_notes(self) + sum(
+            _count_own_notes(field) if isinstance(field, Control) else field.notes for field in self.fields
+        )
 
     @property
     def worst(self) -> str:
         """The highest severity of its problems and findings."""
-        return _worst(self)
+        return _get_worst_severity(self)
 
     @property
     def heading(self) -> str:
         """The HTML element of the heading."""
-        return _heading(self.name)
+        return _get_heading_tag(self.name)
 
     @property
     def has_problem(self) -> bool:
         """Whether the group contains an invalid value."""
-        return any(each.problem for each in walk(self))
+        return any(field.problem for field in walk(self))
 
     @property
     def opened(self) -> bool:
@@ -177,7 +183,7 @@ class Group:
     def gist(self) -> str:
         """The summary next to the title of a collapsed block: its first three short values."""
         key = self.spec.inner.KEY
-        texts = [each.shown for each in self.controls if each.spec.name != key and each.is_telling]
+        texts = [control.shown for control in self.controls if control.spec.name != key and control.fits_summary]
         return " · ".join(texts[:3])
 
     @property
@@ -187,7 +193,7 @@ class Group:
 
 
 @dataclass(frozen=True, slots=True)
-class Said:
+class ListMessage:
     """The result of the last action on a list, and the sealed item that Undo restores."""
 
     message: str
@@ -204,13 +210,13 @@ class Items:
     items: tuple[Group, ...]
     findings: tuple[Finding, ...] = ()
     problem: Problem | None = None
-    said: Said | None = None
+    said: ListMessage | None = None
     add_focused: bool = False
 
     @property
     def id(self) -> str:
         """The element's id."""
-        return element_id(self.name)
+        return build_element_id(self.name)
 
     @property
     def label(self) -> str:
@@ -225,12 +231,12 @@ class Items:
     @property
     def worst(self) -> str:
         """The highest severity of its problems and findings."""
-        return _worst(self)
+        return _get_worst_severity(self)
 
     @property
     def heading(self) -> str:
         """The HTML element of the heading."""
-        return _heading(self.name)
+        return _get_heading_tag(self.name)
 
     @property
     def article(self) -> str:
@@ -245,7 +251,7 @@ class Items:
     @property
     def columns(self) -> tuple[Spec, ...]:
         """The columns of the table."""
-        return specs(self.spec.inner)
+        return get_specs(self.spec.inner)
 
     @property
     def is_table(self) -> bool:
@@ -260,12 +266,12 @@ class Items:
     @property
     def count(self) -> int:
         """The number of fields with a value, at all levels."""
-        return sum(each.count for each in self.items)
+        return sum(group.count for group in self.items)
 
     @property
     def notes(self) -> int:
         """The number of problems and findings, at all levels."""
-        return _own_notes(self) + sum(each.notes for each in self.items)
+        return _count_own_notes(self) + sum(group.notes for group in self.items)
 
     @property
     def template(self) -> str:
@@ -278,31 +284,31 @@ Field = Control | Group | Items
 
 def is_table(spec: Spec) -> bool:
     """Whether each item of a list fits in a table row."""
-    columns = specs(spec.inner)
-    return len(columns) <= MAX_TABLE_COLUMNS and all(each.is_short for each in columns)
+    columns = get_specs(spec.inner)
+    return len(columns) <= MAX_TABLE_COLUMNS and all(column.is_short for column in columns)
 
 
-def _own_notes(field: Field) -> int:
+def _count_own_notes(field: Field) -> int:
     return len(field.findings) + (field.problem is not None)
 
 
-def _worst(field: Field) -> str:
+def _get_worst_severity(field: Field) -> str:
     """Return the highest severity of the problems and findings, at all levels."""
-    inside = list(walk(field))
-    if any(each.problem for each in inside):
+    descendants = list(walk(field))
+    if any(node.problem for node in descendants):
         return "error"
-    severities = [finding.severity for each in inside for finding in each.findings]
+    severities = [finding.severity for node in descendants for finding in node.findings]
     return min(severities, key=list(Severity).index, default=Severity.HINT).value
 
 
-def _heading(name: str) -> str:
+def _get_heading_tag(name: str) -> str:
     """Return the HTML element of a heading, one level lower for each part that the field is nested in."""
     section, *steps = name.split(".")
-    is_list = section_spec(section).kind == "items"
+    is_list = get_section_spec(section).kind == "items"
     return f"h{min(2 + len(steps) - (not is_list), 6)}"
 
 
-def element_id(name: str) -> str:
+def build_element_id(name: str) -> str:
     """Return the id of the HTML element for the field `name`."""
     return "f-" + name.replace(".", "-")
 
@@ -310,42 +316,47 @@ def element_id(name: str) -> str:
 def walk(field: Field) -> Iterator[Field]:
     """Yield `field` and everything in it, in the order of the page."""
     yield field
-    for each in field.fields if isinstance(field, Group) else field.items if isinstance(field, Items) else ():
-        yield from walk(each)
+    for child in field.fields if isinstance(field, Group) else field.items if isinstance(field, Items) else ():
+        yield from walk(child)
 
 
 @dataclass(frozen=True, slots=True)
-class Content:
+class TocEntry:
     """An entry in the table of contents of a long section."""
 
     id: str
     label: str
     notes: int
     worst: str
-    inside: tuple["Content", ...] = ()
+    inside: tuple["TocEntry", ...] = ()
 
 
-def contents(field: Field) -> tuple[Content, ...]:
+def build_toc(field: Field) -> tuple[TocEntry, ...]:
     """Return the table of contents of a section's form, two levels deep. A section with one level has none."""
-    lines = tuple(Content(each.id, each.label, each.notes, each.worst, _parts_of(each)) for each in _blocks(field))
-    return lines if isinstance(field, Group) or any(each.inside for each in lines) else ()
+    entries = tuple(
+        TocEntry(block.id, block.label, block.notes, block.worst, _build_toc_children(block))
+        for block in _list_blocks(field)
+    )
+    return entries if isinstance(field, Group) or any(entry.inside for entry in entries) else ()
 
 
-def _blocks(field: Field) -> tuple["Group | Items", ...]:
+def _list_blocks(field: Field) -> tuple["Group | Items", ...]:
     if isinstance(field, Items):
         return () if field.is_table else field.items
     return field.parts if isinstance(field, Group) else ()
 
 
-def _parts_of(block: "Group | Items") -> tuple[Content, ...]:
+def _build_toc_children(block: "Group | Items") -> tuple[TocEntry, ...]:
     if not isinstance(block, Group):
         return ()
-    return tuple(Content(each.id, each.label, each.notes, each.worst) for each in block.parts)
+    return tuple(TocEntry(part.id, part.label, part.notes, part.worst) for part in block.parts)
 
 
-def labels_of(field: Field, above: tuple[str, ...] = ()) -> Iterator[tuple[Field, tuple[str, ...]]]:
+def walk_with_labels(field: Field, parent_labels: tuple[str, ...] = ()) -> Iterator[tuple[Field, tuple[str, ...]]]:
     """Yield `field` and everything in it, each with the labels of the items that contain it."""
-    yield field, above
-    here = (*above, field.label) if isinstance(field, Group) and field.index is not None else above
-    for each in field.fields if isinstance(field, Group) else field.items if isinstance(field, Items) else ():
-        yield from labels_of(each, here)
+    yield field, parent_labels
+    child_labels = (
+        (*parent_labels, field.label) if isinstance(field, Group) and field.index is not None else parent_labels
+    )
+    for child in field.fields if isinstance(field, Group) else field.items if isinstance(field, Items) else ():
+        yield from walk_with_labels(child, child_labels)

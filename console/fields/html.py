@@ -12,137 +12,155 @@ _CODE = mark_safe(' class="is-code" spellcheck="false" autocapitalize="off" auto
 _NUMBER = mark_safe(' inputmode="numeric" class="is-number"')
 
 
-def control(of: Control) -> SafeString:
+def render_control(control: Control) -> SafeString:
     """Render a field with its label, its help, and the place for problems and findings."""
-    spec = of.spec
-    protocol = f" is-of-protocol is-of-{spec.protocol}{' is-stated' if of.is_stated else ''}" if spec.protocol else ""
-    if of.kind == "yesno":
-        label = format_html('<span class="label" id="{}-label">{}</span>', of.id, of.label)
+    spec = control.spec
+    protocol = (
+        f" is-of-protocol is-of-{spec.protocol}{' is-stated' if control.is_stated else ''}" if spec.protocol else ""
+    )
+    if control.kind == "yesno":
+        label = format_html('<span class="label" id="{}-label">{}</span>', control.id, control.label)
     else:
         tag = format_html(' <span class="tag">{}</span>', spec.language) if spec.language else _NOTHING
-        label = format_html('<label for="{}">{}{}</label>', of.id, of.label, tag)
-    bounds = format_html(' <span class="nowrap">{}.</span>', of.range) if of.range else _NOTHING
+        label = format_html('<label for="{}">{}{}</label>', control.id, control.label, tag)
+    bounds = format_html(' <span class="nowrap">{}.</span>', control.range) if control.range else _NOTHING
     return format_html(
         '<div class="field is-{} {}{}">{}{}<p class="help" id="{}-help">{}{}{}</p>{}{}</div>',
-        of.kind,
+        control.kind,
         spec.size,
         protocol,
         label,
-        typed(of),
-        of.id,
+        render_input(control),
+        control.id,
         spec.help,
         bounds,
-        separators(of.kind),
-        notes(of),
-        _example(of),
+        describe_separators(control.kind),
+        render_notes(control),
+        _render_example_button(control),
     )
 
 
-def separators(kind: str) -> str:
+def describe_separators(kind: str) -> str:
     """Describe how to separate several values in one control."""
     return {"words": " Separate with commas.", "lines": " One per line, or separated with commas."}.get(kind, "")
 
 
-def notes(of: Control) -> SafeString:
+def render_notes(control: Control) -> SafeString:
     """Render a control's problems and findings. Most controls have none, and skip the template."""
-    if of.problem or of.findings or of.fits:
-        return render_to_string("console/authoring/edit/notes.html", {"field": of})
-    return format_html('<div class="notes" id="{}-notes"></div>', of.id)
+    if control.problem or control.findings or control.fits:
+        return render_to_string("console/authoring/edit/notes.html", {"field": control})
+    return format_html('<div class="notes" id="{}-notes"></div>', control.id)
 
 
-def typed(of: Control, *, in_cell: bool = False, help_id: str = "") -> SafeString:
+def render_input(control: Control, *, in_cell: bool = False, help_id: str = "") -> SafeString:
     """Render only the control. In a table cell, a yes/no field is shown as a menu, too."""
-    described = f"{help_id or f'{of.id}-help'} {of.id}-notes"
-    if of.kind == "choice":
-        return _menu(of, of.choices, "–" if in_cell else "Not stated", described)
-    if of.kind == "yesno":
-        return _menu(of, of.yes_no, "–", described) if in_cell else _three_ways(of, described)
-    return _area(of, described, in_cell) if of.is_area else _line(of, described, in_cell)
+    described_by = f"{help_id or f'{control.id}-help'} {control.id}-notes"
+    if control.kind == "choice":
+        return _render_select(control, control.choices, "–" if in_cell else "Not stated", described_by)
+    if control.kind == "yesno":
+        return (
+            _render_select(control, control.yes_no, "–", described_by)
+            if in_cell
+            else _render_radios(control, described_by)
+        )
+    return (
+        _render_textarea(control, described_by, in_cell)
+        if control.is_area
+        else _render_text_input(control, described_by, in_cell)
+    )
 
 
-def _line(of: Control, described: str, in_cell: bool) -> SafeString:
-    has_unit = bool(of.spec.unit) and not in_cell
-    described = described.replace(f" {of.id}-notes", f" {of.id}-unit {of.id}-notes") if has_unit else described
+def _render_text_input(control: Control, described_by: str, in_cell: bool) -> SafeString:
+    has_unit = bool(control.spec.unit) and not in_cell
+    described_by = (
+        described_by.replace(f" {control.id}-notes", f" {control.id}-unit {control.id}-notes")
+        if has_unit
+        else described_by
+    )
     line = format_html(
         '<input type="text" id="{}" name="{}" value="{}" autocomplete="off"{}{}{} aria-describedby="{}"{}>',
-        of.id,
-        of.name,
-        of.text,
-        format_html(' list="known-{}"', of.spec.known) if of.spec.known else _NOTHING,
-        _NUMBER if of.kind == "whole" else _NOTHING,
-        format_html(' placeholder="e.g. {}"', of.spec.typed_example) if of.spec.example else _NOTHING,
-        described,
-        _AUTOFOCUS if of.focused else _NOTHING,
+        control.id,
+        control.name,
+        control.text,
+        format_html(' list="known-{}"', control.spec.known) if control.spec.known else _NOTHING,
+        _NUMBER if control.kind == "whole" else _NOTHING,
+        format_html(' placeholder="e.g. {}"', control.spec.typed_example) if control.spec.example else _NOTHING,
+        described_by,
+        _AUTOFOCUS if control.focused else _NOTHING,
     )
     if not has_unit:
         return line
     return format_html(
-        '<div class="with-unit">{}<span class="unit" id="{}-unit">{}</span></div>', line, of.id, of.spec.unit
+        '<div class="with-unit">{}<span class="unit" id="{}-unit">{}</span></div>', line, control.id, control.spec.unit
     )
 
 
-def _area(of: Control, described: str, in_cell: bool) -> SafeString:
+def _render_textarea(control: Control, described_by: str, in_cell: bool) -> SafeString:
     # HTML ignores a newline directly after the tag. Without this one, text that starts with a newline would lose it.
     return format_html(
         '<textarea id="{}" name="{}" rows="{}"{}{} aria-describedby="{}"{}>\n{}</textarea>',
-        of.id,
-        of.name,
-        2 if in_cell else of.rows,
-        _CODE if of.kind == "code" else _NOTHING,
-        format_html(' placeholder="e.g. {}"', of.spec.example) if of.spec.example and not in_cell else _NOTHING,
-        described,
-        _AUTOFOCUS if of.focused else _NOTHING,
-        of.text,
+        control.id,
+        control.name,
+        2 if in_cell else control.rows,
+        _CODE if control.kind == "code" else _NOTHING,
+        format_html(' placeholder="e.g. {}"', control.spec.example)
+        if control.spec.example and not in_cell
+        else _NOTHING,
+        described_by,
+        _AUTOFOCUS if control.focused else _NOTHING,
+        control.text,
     )
 
 
-def _menu(of: Control, choices: tuple[tuple[str, str], ...], nothing: str, described: str) -> SafeString:
+def _render_select(
+    control: Control, choices: tuple[tuple[str, str], ...], empty_label: str, described_by: str
+) -> SafeString:
     options = format_html_join(
         "",
         '<option value="{}"{}>{}</option>',
-        ((value, mark_safe(" selected") if value == of.text else _NOTHING, label) for value, label in choices),
+        ((value, mark_safe(" selected") if value == control.text else _NOTHING, label) for value, label in choices),
     )
     return format_html(
         '<select id="{}" name="{}" aria-describedby="{}"{}><option value="">{}</option>{}</select>',
-        of.id,
-        of.name,
-        described,
-        _AUTOFOCUS if of.focused else _NOTHING,
-        nothing,
+        control.id,
+        control.name,
+        described_by,
+        _AUTOFOCUS if control.focused else _NOTHING,
+        empty_label,
         options,
     )
 
 
-def _three_ways(of: Control, described: str) -> SafeString:
-    choices = (*of.yes_no, ("", "Not stated"))
+def _render_radios(control: Control, described_by: str) -> SafeString:
+    choices = (*control.yes_no, ("", "Not stated"))
     buttons = format_html_join(
         "",
         '<label><input type="radio" name="{}" value="{}"{}{}{}><span>{}</span></label>',
         (
             (
-                of.name,
+                control.name,
                 value,
-                format_html(' id="{}"', of.id) if place == 0 else _NOTHING,
-                mark_safe(" checked") if value == of.text else _NOTHING,
-                _AUTOFOCUS if of.focused and place == 0 else _NOTHING,
+                format_html(' id="{}"', control.id) if index == 0 else _NOTHING,
+                mark_safe(" checked") if value == control.text else _NOTHING,
+                _AUTOFOCUS if control.focused and index == 0 else _NOTHING,
                 label,
             )
-            for place, (value, label) in enumerate(choices)
+            for index, (value, label) in enumerate(choices)
         ),
     )
     return format_html(
         '<div class="three-way" role="radiogroup" aria-labelledby="{}-label" aria-describedby="{}">{}</div>',
-        of.id,
-        described,
+        control.id,
+        described_by,
         buttons,
     )
 
 
-def _example(of: Control) -> SafeString:
-    if not of.spec.example_of or of.is_stated:
+def _render_example_button(control: Control) -> SafeString:
+    if not control.spec.example_of or control.is_stated:
         return _NOTHING
     return format_html(
         '<button class="button is-small make" name="act" value="example:{}" hx-post="" hx-target="closest .field"'
         ' hx-swap="outerHTML" hx-sync="closest form:queue all">Generate from the schema</button>',
-        of.name,
+        control.name,
     )

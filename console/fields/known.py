@@ -34,29 +34,36 @@ CHOICES: dict[tuple[type[Part], str], str] = {
 METHOD = re.compile(rf"({'|'.join(get_args(Method))})\s+(?=\S)", re.IGNORECASE)
 
 
-def apart(part: type[Part], data: dict[str, Any]) -> dict[str, Any]:
+def split_method(part: type[Part], data: dict[str, Any]) -> dict[str, Any]:
     """Split `GET /stock`, typed as the path of an operation, into method and path. A chosen method is kept."""
     path = data.get("path")
-    if part is not Operation or not isinstance(path, str) or not (found := METHOD.match(path.strip())):
+    if part is not Operation or not isinstance(path, str) or not (match := METHOD.match(path.strip())):
         return data
-    return {"method": found[1].upper(), **data, "path": path.strip()[found.end() :]}
+    return {"method": match[1].upper(), **data, "path": path.strip()[match.end() :]}
 
 
-def within_base(part: type[Part], data: dict[str, Any]) -> dict[str, Any]:
+def strip_base_urls(part: type[Part], data: dict[str, Any]) -> dict[str, Any]:
     """Remove the contract's base URL from operations that were typed as complete URLs."""
     if part is not Contract or not isinstance(data.get("operations"), list):
         return data
-    bases = [str(each.get("url", "")).strip().rstrip("/") for each in data.get("base_urls", ()) if each.get("url")]
+    bases = [
+        str(base_url.get("url", "")).strip().rstrip("/")
+        for base_url in data.get("base_urls", ())
+        if base_url.get("url")
+    ]
 
-    def below(path: Any) -> Any:
-        base = next((each for each in bases if isinstance(path, str) and path.startswith(f"{each}/")), "")
+    def strip_base(path: Any) -> Any:
+        base = next((url for url in bases if isinstance(path, str) and path.startswith(f"{url}/")), "")
         return path[len(base) :] if base else path
 
-    operations = [{**each, "path": below(each["path"])} if "path" in each else each for each in data["operations"]]
+    operations = [
+        {**operation, "path": strip_base(operation["path"])} if "path" in operation else operation
+        for operation in data["operations"]
+    ]
     return {**data, "operations": operations}
 
 
-def as_slug(text: str) -> str:
+def to_slug(text: str) -> str:
     """Convert a name such as `Web Shop` to `web-shop`. Names that are valid or cannot be converted stay unchanged."""
-    typed = text.strip()
-    return typed if not typed or is_slug(typed) else names.slugify(typed) or text
+    stripped = text.strip()
+    return stripped if not stripped or is_slug(stripped) else names.slugify(stripped) or text

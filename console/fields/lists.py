@@ -2,17 +2,17 @@
 
 import re
 
-__all__ = ["escaped", "parted"]
+__all__ = ["escape_value", "split_values"]
 
 _VALUE = re.compile(r"(?:\\[,;]|[^,;\n])+")
 
 
-def parted(text: str) -> list[str]:
+def split_values(text: str) -> list[str]:
     """Split text into values. A comma or semicolon within a value is escaped with a backslash."""
-    values = (re.sub(r"\\([,;])", r"\1", each).strip() for each in _VALUE.findall("\n".join(text.splitlines())))
-    return [each for each in values if each]
+    values = (re.sub(r"\\([,;])", r"\1", raw).strip() for raw in _VALUE.findall("\n".join(text.splitlines())))
+    return [value for value in values if value]
 
 
-def escaped(value: str) -> str:
+def escape_value(value: str) -> str:
     """Escape a value for a control with several values."""
     return re.sub("[,;]", r"\\\g<0>", value)

@@ -9,7 +9,7 @@ from registry.record.findings import Problem
 
 MAX_WORDS = 5 * MAX_LIST_LENGTH
 """More words than any valid list has, even with a unit and another word after each value."""
-_STORED = {
+_STORED_FORMATS = {
     "whole": re.compile(r"[+-]?[0-9]{1,30}"),
     "duration": re.compile(r"P[0-9DWTHMS]*"),
     "percent": re.compile(r"[0-9]+(?:\.[0-9]+)?"),
@@ -18,38 +18,38 @@ _STORED = {
 """Formats of stored values. `1.500` is excluded, because people who type it usually mean 1500, not 1.5."""
 
 
-def value(quantity: Quantity, typed: str) -> int | str:
+def parse_value(quantity: Quantity, typed: str) -> int | str:
     """Return the value, or the text itself if it is invalid. The record then refuses that text."""
     text = typed.strip()
-    if _STORED[quantity.measure].fullmatch(text):
+    if _STORED_FORMATS[quantity.measure].fullmatch(text):
         return int(text) if quantity.measure == "whole" else text
     try:
-        found = quantity.read(text)
+        parsed = quantity.read(text)
     except UnclearQuantity:
         # The prefix makes the value invalid; without it, the record would accept `1.500` as a number.
         return f"~ {text}"
-    return text if found is None else found
+    return text if parsed is None else parsed
 
 
-def values(quantity: Quantity, typed: str) -> list[int | str]:
+def parse_values(quantity: Quantity, typed: str) -> list[int | str]:
     """Return the values of a list. If the text as a whole is not a list, each word is converted separately."""
-    words = [each for each in re.split(r"[,;\s]+", typed) if each]
+    words = [word for word in re.split(r"[,;\s]+", typed) if word]
     if len(words) > MAX_WORDS:
-        return [int(each) if _STORED["whole"].fullmatch(each) else each for each in words]
+        return [int(word) if _STORED_FORMATS["whole"].fullmatch(word) else word for word in words]
     try:
-        found = quantity.read_list(typed)
+        parsed = quantity.read_list(typed)
     except UnclearQuantity:
         return [typed.strip()]
-    return [value(quantity, each) for each in words] if found is None else [*found]
+    return [parse_value(quantity, word) for word in words] if parsed is None else [*parsed]
 
 
-def explained(quantity: Quantity, typed: str, problem: Problem) -> Problem:
+def explain_problem(quantity: Quantity, typed: str, problem: Problem) -> Problem:
     """Explain a refused value. If it is ambiguous, the explanation names both possible meanings."""
     try:
         read = quantity.read_list if problem.location and isinstance(problem.location[-1], int) else quantity.read
         read(typed)
-    except UnclearQuantity as unclear:
-        return replace(problem, message=unclear.message, fix=unclear.fix)
+    except UnclearQuantity as error:
+        return replace(problem, message=error.message, fix=error.fix)
     if quantity.measure == "duration":
         return replace(problem, fix="Write 15 minutes, 4 hours or 7 days, or PT15M, PT4H, P7D.")
     return problem

@@ -80,27 +80,28 @@ class Spec:
 
 
 @functools.cache
-def specs(part: type[Part]) -> tuple[Spec, ...]:
+def get_specs(part: type[Part]) -> tuple[Spec, ...]:
     """The fields of a part."""
     return tuple(
-        replace(_spec(name, info), known=CHOICES.get((part, name), "")) for name, info in part.model_fields.items()
+        replace(_build_spec(name, info), known=CHOICES.get((part, name), ""))
+        for name, info in part.model_fields.items()
     )
 
 
 @functools.cache
-def choices_in(part: type[Part]) -> frozenset[str]:
+def list_suggestion_kinds(part: type[Part]) -> frozenset[str]:
     """Return the kinds of names that are suggested anywhere in a part."""
-    below = (choices_in(each.part) for each in specs(part) if each.part)
-    return frozenset({each.known for each in specs(part) if each.known}).union(*below)
+    nested = (list_suggestion_kinds(spec.part) for spec in get_specs(part) if spec.part)
+    return frozenset({spec.known for spec in get_specs(part) if spec.known}).union(*nested)
 
 
 @functools.cache
-def section_spec(section: str) -> Spec:
+def get_section_spec(section: str) -> Spec:
     """Return the spec of a section as a field of the record."""
-    return _spec(section, DesignRecord.model_fields[section])
+    return _build_spec(section, DesignRecord.model_fields[section])
 
 
-def _spec(name: str, info: FieldInfo) -> Spec:
+def _build_spec(name: str, info: FieldInfo) -> Spec:
     part = documents.get_part_type(info.annotation)
     label = info.title or (labels.format_field(name) if part is None or _is_list(info.annotation) else part.TITLE)
     help_ = info.description or ""
@@ -109,19 +110,19 @@ def _spec(name: str, info: FieldInfo) -> Spec:
     if part is not None:
         kind: Kind = "items" if _is_list(info.annotation) else "group"
         return Spec(name, label, help_, kind, part=part, protocol=protocol)
-    scalar = _scalar(info.annotation)
-    kind = _kind(scalar)
-    listed = _is_list(info.annotation)
-    spec = Spec(name, label, help_, kind, unit=get_unit(name, info), choices=_choices(scalar), items_kind=kind)
-    if listed:
+    scalar = _get_scalar_type(info.annotation)
+    kind = _get_kind(scalar)
+    is_list = _is_list(info.annotation)
+    spec = Spec(name, label, help_, kind, unit=get_unit(name, info), choices=_list_choices(scalar), items_kind=kind)
+    if is_list:
         spec = replace(spec, kind="lines" if scalar == Line else "words")
-    limits = [*_limits(scalar), *([] if listed else info.metadata)]
+    limits = [*_list_limits(scalar), *([] if is_list else info.metadata)]
     return replace(
         spec,
-        example=written(spec, info.examples[0]) if info.examples else "",
-        lowest=_limit(limits, Ge, "ge"),
-        highest=_limit(limits, Le, "le"),
-        longest=None if listed else _limit(limits, MaxLen, "max_length"),
+        example=format_for_control(spec, info.examples[0]) if info.examples else "",
+        lowest=_find_limit(limits, Ge, "ge"),
+        highest=_find_limit(limits, Le, "le"),
+        longest=None if is_list else _find_limit(limits, MaxLen, "max_length"),
         language=str(extra.get("language", "")),
         example_of=str(extra.get("example_of", "")),
         protocol=protocol,
@@ -134,44 +135,44 @@ def _is_list(annotation: Any) -> bool:
     return get_origin(annotation) is tuple
 
 
-def _scalar(annotation: Any) -> Any:
+def _get_scalar_type(annotation: Any) -> Any:
     """Return the type of a single value, without `| None`, and for a list the type of its items."""
     if get_origin(annotation) in (Union, UnionType):
-        return next(each for each in get_args(annotation) if each is not type(None))
+        return next(member for member in get_args(annotation) if member is not type(None))
     return get_args(annotation)[0] if _is_list(annotation) else annotation
 
 
-def _kind(scalar: Any) -> Kind:
+def _get_kind(scalar: Any) -> Kind:
     if get_origin(scalar) is Literal:
         return "choice"
     if scalar == Code:
         return "code"
     if scalar == Prose:
         return "prose"
-    plain = get_args(scalar)[0] if get_origin(scalar) is Annotated else scalar
+    base_type = get_args(scalar)[0] if get_origin(scalar) is Annotated else scalar
     kinds: dict[Any, Kind] = {bool: "yesno", int: "whole"}
-    return kinds.get(plain, "line")
+    return kinds.get(base_type, "line")
 
 
-def _choices(scalar: Any) -> tuple[tuple[str, str], ...]:
+def _list_choices(scalar: Any) -> tuple[tuple[str, str], ...]:
     values = get_args(scalar) if get_origin(scalar) is Literal else ()
     return tuple((value, labels.format_choice(value)) for value in values)
 
 
-def _limits(scalar: Any) -> list[Any]:
-    inside = get_args(scalar)[1:] if get_origin(scalar) is Annotated else ()
-    return [limit for each in inside if isinstance(each, FieldInfo) for limit in each.metadata]
+def _list_limits(scalar: Any) -> list[Any]:
+    annotations = get_args(scalar)[1:] if get_origin(scalar) is Annotated else ()
+    return [limit for annotation in annotations if isinstance(annotation, FieldInfo) for limit in annotation.metadata]
 
 
-def _limit(limits: Sequence[Any], kind: type, attribute: str) -> int | None:
-    return next((getattr(each, attribute) for each in limits if isinstance(each, kind)), None)
+def _find_limit(limits: Sequence[Any], kind: type, attribute: str) -> int | None:
+    return next((getattr(limit, attribute) for limit in limits if isinstance(limit, kind)), None)
 
 
-def written(spec: Spec, value: Any) -> str:
+def format_for_control(spec: Spec, value: Any) -> str:
     if value is None:
         return ""
     if isinstance(value, tuple | list):
-        return "\n".join(map(lists.escaped, value)) if spec.kind == "lines" else ", ".join(map(str, value))
+        return "\n".join(map(lists.escape_value, value)) if spec.kind == "lines" else ", ".join(map(str, value))
     if isinstance(value, bool):
         return "yes" if value else "no"
     return str(value)

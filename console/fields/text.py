@@ -14,7 +14,7 @@ from registry.record.base import Part
 from registry.record.findings import InvalidRecord, Problem
 
 from . import known, lists, measured
-from .specs import Kind, Spec, section_spec, specs, written
+from .specs import Kind, Spec, format_for_control, get_section_spec, get_specs
 
 Text = str | list["Text"] | dict[str, "Text"]
 
@@ -28,40 +28,40 @@ attempt takes as long as the first.
 MAX_DEPTH = 16
 
 
-def place_of(step: str) -> int | None:
+def parse_index(step: str) -> int | None:
     """Return the list index that a step of a field's name stands for, or None."""
     return int(step) if step.isascii() and step.isdigit() and len(step) < 10 else None
 
 
-def title_of(part: type[Part], text: Mapping[str, Text], index: int) -> str:
+def build_item_title(part: type[Part], text: Mapping[str, Text], index: int) -> str:
     """Return the title of an item for headings and messages: its name, or else its first value or its position."""
     if part.KEY:
         return str(text.get(part.KEY, "")).strip() or f"{part.TITLE} {index + 1}"
-    first = str(text.get(specs(part)[0].name, "")).strip()
+    first = str(text.get(get_specs(part)[0].name, "")).strip()
     return f"{part.TITLE} {first or index + 1}"
 
 
-def as_text(section: str, value: Any) -> Text:
+def section_to_text(section: str, value: Any) -> Text:
     """Convert a section to the text of its controls."""
-    return as_text_of(section_spec(section), value)
+    return value_to_text(get_section_spec(section), value)
 
 
-def as_text_of(spec: Spec, value: Any) -> Text:
+def value_to_text(spec: Spec, value: Any) -> Text:
     if spec.kind == "group":
-        return {each.name: as_text_of(each, getattr(value, each.name)) for each in specs(spec.inner)}
+        return {child.name: value_to_text(child, getattr(value, child.name)) for child in get_specs(spec.inner)}
     if spec.kind == "items":
-        inner = specs(spec.inner)
-        return [{each.name: as_text_of(each, getattr(item, each.name)) for each in inner} for item in value]
-    return written(spec, value)
+        inner = get_specs(spec.inner)
+        return [{child.name: value_to_text(child, getattr(item, child.name)) for child in inner} for item in value]
+    return format_for_control(spec, value)
 
 
-def value_of(spec: Spec, typed: str) -> Any:
+def parse_control(spec: Spec, typed: str) -> Any:
     """Convert the text of one control to plain data, or to None if it is empty."""
-    value = _as_data(spec, typed)
+    value = _to_data(spec, typed)
     return None if value in ("", []) else value
 
 
-def posted_text(section: str, post: Mapping[str, str]) -> Text:
+def read_posted_text(section: str, post: Mapping[str, str]) -> Text:
     """Return the text of a section's form from a POST request. Unknown field names are ignored."""
     tree: dict[str, Any] = {}
     for name in post:
@@ -71,43 +71,43 @@ def posted_text(section: str, post: Mapping[str, str]) -> Text:
             for step in steps:
                 node = node.setdefault(step, {})
             node[""] = post[name]
-    return _posted(section_spec(section), tree.get(section, {}))
+    return _read_node(get_section_spec(section), tree.get(section, {}))
 
 
-def _posted(spec: Spec, node: dict[str, Any]) -> Text:
+def _read_node(spec: Spec, node: dict[str, Any]) -> Text:
     if spec.kind == "group":
-        return _posted_part(spec, node)
+        return _read_part(spec, node)
     if spec.kind == "items":
-        places = sorted((step for step in node if step.isascii() and step.isdigit() and len(step) < 10), key=int)
-        return [_posted_part(spec, node[place]) for place in places[:MAX_ITEMS]]
+        indexes = sorted((step for step in node if step.isascii() and step.isdigit() and len(step) < 10), key=int)
+        return [_read_part(spec, node[index]) for index in indexes[:MAX_ITEMS]]
     return str(node.get("", ""))
 
 
-def _posted_part(spec: Spec, node: dict[str, Any]) -> dict[str, Text]:
-    part = {each.name: _posted(each, node.get(each.name, {})) for each in specs(spec.inner)}
+def _read_part(spec: Spec, node: dict[str, Any]) -> dict[str, Text]:
+    part = {child.name: _read_node(child, node.get(child.name, {})) for child in get_specs(spec.inner)}
     return {**part, OPEN: str(node[OPEN].get("", ""))} if OPEN in node else part
 
 
-def _as_data(spec: Spec, text: Text) -> Any:
+def _to_data(spec: Spec, text: Text) -> Any:
     """Convert typed text to plain data. Text that is not a valid number or yes/no value stays as it is."""
     if isinstance(text, dict):
-        data = {each.name: _as_data(each, text[each.name]) for each in specs(spec.inner)}
-        stated = {name: value for name, value in data.items() if value not in (None, "", {}, [])}
-        return known.within_base(spec.inner, known.apart(spec.inner, stated))
+        data = {child.name: _to_data(child, text[child.name]) for child in get_specs(spec.inner)}
+        filled = {name: value for name, value in data.items() if value not in (None, "", {}, [])}
+        return known.strip_base_urls(spec.inner, known.split_method(spec.inner, filled))
     if isinstance(text, list):
-        return [_as_data(spec, item) for item in text]
+        return [_to_data(spec, item) for item in text]
     if spec.kind == "lines":
-        return lists.parted(text)
+        return lists.split_values(text)
     if spec.kind == "words":
         if spec.quantity:
-            return measured.values(spec.quantity, text)
-        return [_value(spec.items_kind, word) for word in re.split(r"[,;\s]+", text) if word]
+            return measured.parse_values(spec.quantity, text)
+        return [_parse_scalar(spec.items_kind, word) for word in re.split(r"[,;\s]+", text) if word]
     if spec.quantity:
-        return measured.value(spec.quantity, text)
-    return _value(spec.kind, known.as_slug(text) if spec.is_slug else text)
+        return measured.parse_value(spec.quantity, text)
+    return _parse_scalar(spec.kind, known.to_slug(text) if spec.is_slug else text)
 
 
-def _value(kind: Kind, text: str) -> Any:
+def _parse_scalar(kind: Kind, text: str) -> Any:
     trimmed = text.strip()
     if kind == "yesno":
         return {"yes": True, "no": False}.get(trimmed, trimmed)
@@ -115,17 +115,17 @@ def _value(kind: Kind, text: str) -> Any:
 
 
 @dataclass(frozen=True, slots=True)
-class Reading:
+class ParsedSection:
     """The parsed form: the section with its valid values, and the problems of the invalid ones."""
 
     value: Any
     problems: tuple[Problem, ...] = ()
 
 
-def read(section: str, text: Text) -> Reading:
+def parse_text(section: str, text: Text) -> ParsedSection:
     """Parse the section. Invalid values are left out and reported in `problems`."""
-    spec = section_spec(section)
-    data: dict[str, Any] = {section: _as_data(spec, text)}
+    spec = get_section_spec(section)
+    data: dict[str, Any] = {section: _to_data(spec, text)}
     problems: list[Problem] = []
     while True:
         try:
@@ -134,47 +134,51 @@ def read(section: str, text: Text) -> Reading:
                 if section in data
                 else getattr(DesignRecord(), section)
             )
-            return Reading(value, tuple(problems))
-        except InvalidRecord as invalid:
-            problems += [_explained(_of_item(each, data), section, data) for each in invalid.problems]
-            for each in invalid.problems:
-                _forget(data, each.location or (section,))
+            return ParsedSection(value, tuple(problems))
+        except InvalidRecord as error:
+            problems += [
+                _explain_problem(_name_invalid_value(problem, data), section, data) for problem in error.problems
+            ]
+            for problem in error.problems:
+                _remove_value(data, problem.location or (section,))
 
 
-def _explained(problem: Problem, section: str, data: Any) -> Problem:
+def _explain_problem(problem: Problem, section: str, data: Any) -> Problem:
     """Add the possible meanings of the value to a problem of a field with a unit."""
-    spec, here = section_spec(section), data
+    spec, node = get_section_spec(section), data
     for step in problem.location:
-        here = here[step]
+        node = node[step]
         if isinstance(step, str) and step != section:
-            spec = next((each for each in specs(spec.inner) if each.name == step), spec)
-    return measured.explained(spec.quantity, here, problem) if spec.quantity and isinstance(here, str) else problem
+            spec = next((child for child in get_specs(spec.inner) if child.name == step), spec)
+    return (
+        measured.explain_problem(spec.quantity, node, problem) if spec.quantity and isinstance(node, str) else problem
+    )
 
 
-def _of_item(problem: Problem, data: Any) -> Problem:
+def _name_invalid_value(problem: Problem, data: Any) -> Problem:
     """Name the invalid value in a problem of a control with several values."""
     if not problem.location or not isinstance(problem.location[-1], int):
         return problem
-    value = functools.reduce(lambda here, step: here[step], problem.location, data)
+    value = functools.reduce(lambda node, step: node[step], problem.location, data)
     return replace(problem, message=f"“{value}” {problem.message}")
 
 
-def _forget(data: Any, location: tuple[int | str, ...]) -> None:
+def _remove_value(data: Any, location: tuple[int | str, ...]) -> None:
     """Remove the value at `location`. A list of scalars is removed completely, so that other locations stay valid."""
     if isinstance(location[-1], int):
         location = location[:-1]
-    here = data
+    node = data
     for step in location[:-1]:
-        if isinstance(here, dict) and step not in here:
+        if isinstance(node, dict) and step not in node:
             return
-        here = here[step]
-    here.pop(location[-1], None)
+        node = node[step]
+    node.pop(location[-1], None)
 
 
-def without_blank_items(value: Any) -> Any:
+def drop_blank_items(value: Any) -> Any:
     """Return plain data without empty list items."""
     if isinstance(value, dict):
-        return {name: each for name, inner in value.items() if (each := without_blank_items(inner)) not in ({}, [])}
+        return {name: cleaned for name, inner in value.items() if (cleaned := drop_blank_items(inner)) not in ({}, [])}
     if isinstance(value, list):
-        return [each for inner in value if (each := without_blank_items(inner)) != {}]
+        return [cleaned for inner in value if (cleaned := drop_blank_items(inner)) != {}]
     return value

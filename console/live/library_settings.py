@@ -9,7 +9,7 @@ from registry.record.findings import Severity
 
 
 @dataclass(frozen=True, slots=True)
-class Reading:
+class Conversion:
     """Settings converted to one dialect, with the differences."""
 
     dialect: Dialect
@@ -20,37 +20,37 @@ class Reading:
     @property
     def refused(self) -> list[Loss]:
         """Settings that the library cannot use."""
-        return self._of(Severity.ERROR)
+        return self._filter_losses(Severity.ERROR)
 
     @property
     def otherwise(self) -> list[Loss]:
         """Settings that the library handles differently."""
-        return self._of(Severity.WARNING)
+        return self._filter_losses(Severity.WARNING)
 
     @property
-    def nearly(self) -> list[Loss]:
+    def approximate(self) -> list[Loss]:
         """Settings that the library handles almost as designed, or that need code."""
-        return self._of(Severity.HINT)
+        return self._filter_losses(Severity.HINT)
 
     @property
-    def grave(self) -> list[Loss]:
+    def serious(self) -> list[Loss]:
         """The unsupported settings and those handled differently."""
         return [*self.refused, *self.otherwise]
 
     @property
     def carries_any(self) -> bool:
         """Whether the library supports at least one of the contracts."""
-        return len([each for each in self.rendering.losses if _is_whole(each)]) < self.contracts
+        return len([loss for loss in self.rendering.losses if _is_full_contract(loss)]) < self.contracts
 
-    def _of(self, severity: Severity) -> list[Loss]:
-        return [each for each in self.rendering.losses if each.severity == severity]
+    def _filter_losses(self, severity: Severity) -> list[Loss]:
+        return [loss for loss in self.rendering.losses if loss.severity == severity]
 
 
-def readings(settings: dict[str, Any], dialects: Iterable[Dialect] = DIALECTS) -> list[Reading]:
+def convert(settings: dict[str, Any], dialects: Iterable[Dialect] = DIALECTS) -> list[Conversion]:
     """Convert the settings to each dialect."""
-    return [Reading(each, each.write(settings), len(settings["contracts"])) for each in dialects]
+    return [Conversion(dialect, dialect.write(settings), len(settings["contracts"])) for dialect in dialects]
 
 
-def _is_whole(loss: Loss) -> bool:
+def _is_full_contract(loss: Loss) -> bool:
     """Whether the library does not support a whole contract."""
     return loss.path.startswith("contracts[") and loss.path.endswith("]")

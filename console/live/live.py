@@ -8,14 +8,14 @@ from django.shortcuts import render
 
 from console import subject
 from console.live import settings_table
-from console.people import signed_in
+from console.people import get_user
 from console.requests import PageRequest
 from registry import permissions
 from registry.models import Alert, Integration, Override, Person, Release
 from registry.services.live import board, safeguard
 from registry.services.live.board import EnvironmentStatus
 
-MAX_PAST = 5
+MAX_PAST_RELEASES = 5
 MAX_INSTANCES = 50
 MAX_ALERTS = 10
 
@@ -24,59 +24,66 @@ def live(request: PageRequest, slug: str) -> HttpResponse:
     """Show the page, or for htmx only the table, which refreshes every few seconds."""
     integration = subject.find(slug)
     served = board.list_environment_statuses(integration)
-    chosen = request.GET.get("environment", "")
-    nearest = min(served, key=lambda each: each.environment.distance, default=None)
-    shown = next((each for each in served if each.environment.slug == chosen), nearest)
+    requested_slug = request.GET.get("environment", "")
+    nearest = min(served, key=lambda status: status.environment.distance, default=None)
+    selected = next((status for status in served if status.environment.slug == requested_slug), nearest)
     context: dict[str, Any] = {
         "integration": integration,
         "served": served,
-        "shown": shown,
+        "shown": selected,
         "most_instances": MAX_INSTANCES,
-        **(_reported(integration, shown) if shown else {}),
+        **(_build_instance_context(integration, selected) if selected else {}),
     }
     if request.htmx.target == "board":
         return render(request, "console/live/board.html", context)
-    by = signed_in(request)
+    by = get_user(request)
     past = (
         Release.objects.filter(integration=integration)
         .with_actor()
         .select_related("revision", "released_by", "environment")
     )
-    context |= subject.head(integration, by=by, tab="live") | {
-        "past": past.defer("body", "revision__document").order_by("-id")[:MAX_PAST],
+    context |= subject.build_head_context(integration, by=by, tab="live") | {
+        "past": past.defer("body", "revision__document").order_by("-id")[:MAX_PAST_RELEASES],
         "may_release": _may_release(integration, by),
         "may_override": permissions.may_override(by) and integration.state != Integration.State.RETIRED,
-        **_alerts(integration, shown),
+        **_build_alert_context(integration, selected),
         "to_review": Override.objects.to_review().filter(integration=integration).select_related("environment"),
         "url": request.build_absolute_uri(f"/api/v1/settings/{integration.slug}"),
     }
-    if shown and shown.release:
-        body = json.loads(bytes(shown.release.body))
-        context |= {"groups": settings_table.groups(body), "body": json.dumps(body)}
+    if selected and selected.release:
+        body = json.loads(bytes(selected.release.body))
+        context |= {"groups": settings_table.build_groups(body), "body": json.dumps(body)}
     return render(request, "console/live/live.html", context)
 
 
-def _reported(integration: Integration, shown: EnvironmentStatus) -> dict[str, Any]:
+def _build_instance_context(integration: Integration, selected: EnvironmentStatus) -> dict[str, Any]:
     """Return what the instances in one environment report, including the results of their calls."""
-    place = shown.environment
-    breakers = board.load_breakers(integration, place)
-    traffic = {each.contract: each for each in board.load_traffic(integration, place)}
+    environment = selected.environment
+    breakers = board.load_breakers(integration, environment)
+    traffic = {row.contract: row for row in board.load_traffic(integration, environment)}
     return {
-        "lines": board.list_instance_statuses(integration, place, shown.release, limit=MAX_INSTANCES),
+        "lines": board.list_instance_statuses(integration, environment, selected.release, limit=MAX_INSTANCES),
         "contracts": [(name, breakers.get(name, []), traffic.get(name)) for name in sorted({*breakers, *traffic})],
     }
 
 
-def _alerts(integration: Integration, shown: EnvironmentStatus | None) -> dict[str, Any]:
+def _build_alert_context(integration: Integration, selected: EnvironmentStatus | None) -> dict[str, Any]:
     """Return the firing alerts, and the release that one in the shown environment followed."""
     firing = Alert.objects.firing().filter(integration=integration).select_related("environment", "integration")
     alerts = list(firing[:MAX_ALERTS])
-    here = next((each for each in reversed(alerts) if shown and each.environment_id == shown.environment.pk), None)
-    found = safeguard.find_suspicion(here) if here else None
+    alert = next(
+        (
+            candidate
+            for candidate in reversed(alerts)
+            if selected and candidate.environment_id == selected.environment.pk
+        ),
+        None,
+    )
+    suspicion = safeguard.find_suspicion(alert) if alert else None
     return {
         "alerts": alerts,
-        "suspicion": found,
-        "suspicion_minutes": found.count_minutes_until(here) if found and here else 0,
+        "suspicion": suspicion,
+        "suspicion_minutes": suspicion.count_minutes_until(alert) if suspicion and alert else 0,
     }
 
 

@@ -11,14 +11,14 @@ from django.urls import reverse
 from django.views.decorators.http import require_http_methods
 
 from console import subject
-from console.error_pages import problems_of, status_of
-from console.fields.measured import explained
-from console.fields.specs import Spec, specs, written
-from console.fields.text import value_of
-from console.listings import plain
-from console.live.release_comparison import difference
-from console.numbers import number
-from console.people import signed_in
+from console.error_pages import get_status, list_problems
+from console.fields.measured import explain_problem
+from console.fields.specs import Spec, format_for_control, get_specs
+from console.fields.text import parse_control
+from console.listings import clean_param
+from console.live.release_comparison import compare_releases
+from console.numbers import parse_number
+from console.people import get_user
 from console.requests import PageRequest
 from registry import permissions
 from registry.errors import DomainError
@@ -29,7 +29,7 @@ from registry.record.findings import Problem
 from registry.record.policy import LIVE_PARTS
 from registry.services.live import overrides, releases
 
-MINUTES = (
+DURATION_CHOICES = (
     (15, "15 minutes"),
     (30, "30 minutes"),
     (60, "1 hour"),
@@ -37,7 +37,7 @@ MINUTES = (
     (240, "4 hours"),
     (480, "8 hours"),
 )
-FORCED = (
+FORCED_CHOICES = (
     ("", "Automatic"),
     ("open", "Force open: block all calls"),
     ("closed", "Force closed: allow all calls"),
@@ -73,54 +73,62 @@ class Group:
 @require_http_methods(["GET", "HEAD", "POST"])
 def begin(request: PageRequest, slug: str) -> HttpResponse:
     """Start an override. Empty fields keep the value of the design."""
-    by, integration = signed_in(request), subject.find(slug)
+    by, integration = get_user(request), subject.find(slug)
     permissions.require_overrider(by)
-    environment = get_object_or_404(Environment, slug=plain(request.GET.get("environment", "")))
+    environment = get_object_or_404(Environment, slug=clean_param(request.GET.get("environment", "")))
     before = releases.get_in_force(integration, environment)
     if before is None:
         raise Http404("No settings are served there.")
     contracts = [
-        each for each in narrow_to_environment(before.revision.record, environment.slug).contracts if each.name
+        candidate
+        for candidate in narrow_to_environment(before.revision.record, environment.slug).contracts
+        if candidate.name
     ]
-    asked = request.GET.get("contract", "")
-    contract = next((each for each in contracts if each.name == asked), contracts[0] if contracts else None)
+    requested_name = request.GET.get("contract", "")
+    contract = next(
+        (candidate for candidate in contracts if candidate.name == requested_name), contracts[0] if contracts else None
+    )
     if contract is None:
         raise Http404("This integration has no contract with settings that can be overridden.")
     problems: list[Problem] = []
     status = HTTPStatus.OK
     if request.method == "POST":
         try:
-            patch = {"contracts": {contract.name: posted(request.POST)}}
-            made = overrides.begin(
+            patch = {"contracts": {contract.name: parse_patch(request.POST)}}
+            new_override = overrides.begin(
                 integration,
                 environment,
                 patch=patch,
                 reason=request.POST.get("reason", ""),
-                minutes=number(request.POST.get("minutes", "")) or 0,
+                minutes=parse_number(request.POST.get("minutes", "")) or 0,
                 by=by,
-                seen=number(request.POST.get("seen", "")),
+                seen=parse_number(request.POST.get("seen", "")),
             )
-        except DomainError as refused:
-            problems, status = problems_of(refused), status_of(refused)
+        except DomainError as error:
+            problems, status = list_problems(error), get_status(error)
         else:
-            until = f"until {made.expires_at:%H:%M} UTC; then the design is served again."
+            until = f"until {new_override.expires_at:%H:%M} UTC; then the design is served again."
             messages.success(request, f"{environment.name} is overridden {until}")
             return redirect(f"{reverse('live', args=[slug])}?environment={environment.slug}")
-    named = {_control(each.path): each for each in problems}
-    groups = _groups(contract, request.POST, named)
-    shown = {each.name for group in groups for each in group.settings} | {"reason", "minutes", "circuit_breaker.forced"}
-    context = subject.head(integration, by=by, tab="live") | {
+    problems_by_control = {_get_control_name(problem.path): problem for problem in problems}
+    groups = _build_groups(contract, request.POST, problems_by_control)
+    control_names = {setting.name for group in groups for setting in group.settings} | {
+        "reason",
+        "minutes",
+        "circuit_breaker.forced",
+    }
+    context = subject.build_head_context(integration, by=by, tab="live") | {
         "environment": environment,
         "before": before,
         "contract": contract,
         "contracts": contracts,
         "groups": groups,
-        "problems": named,
-        "elsewhere": [each for name, each in named.items() if name not in shown],
+        "problems": problems_by_control,
+        "elsewhere": [problem for name, problem in problems_by_control.items() if name not in control_names],
         "posted": request.POST,
-        "minutes": MINUTES,
-        "chosen": number(request.POST.get("minutes", "")) or overrides.DEFAULT_MINUTES,
-        "forced": FORCED,
+        "minutes": DURATION_CHOICES,
+        "chosen": parse_number(request.POST.get("minutes", "")) or overrides.DEFAULT_MINUTES,
+        "forced": FORCED_CHOICES,
     }
     return render(request, "console/live/override_new.html", context, status=status)
 
@@ -128,88 +136,101 @@ def begin(request: PageRequest, slug: str) -> HttpResponse:
 @require_http_methods(["GET", "HEAD", "POST"])
 def override(request: PageRequest, slug: str, key: int) -> HttpResponse:
     """Show what an override changes, who started it and why. It can be ended and reviewed here."""
-    by, integration = signed_in(request), subject.find(slug)
+    by, integration = get_user(request), subject.find(slug)
     people = ("begun_by", "ended_by", "reviewed_by", "environment")
-    held = get_object_or_404(Override.objects.select_related(*people), integration=integration, pk=key)
-    refused: DomainError | None = None
+    current_override = get_object_or_404(Override.objects.select_related(*people), integration=integration, pk=key)
+    refusal: DomainError | None = None
     if request.method == "POST":
         note = request.POST.get("note", "")
         try:
-            words = _ended(held, by, note) if request.POST.get("act") == "end" else _reviewed(held, by, note)
-        except DomainError as problem:
-            refused = problem
+            message = (
+                _end(current_override, by, note)
+                if request.POST.get("act") == "end"
+                else _review(current_override, by, note)
+            )
+        except DomainError as error:
+            refusal = error
         else:
-            messages.success(request, words)
+            messages.success(request, message)
             return redirect("override", slug, key)
-    first = held.releases.select_related("revision", "override", "environment").defer("body").order_by("number").first()
+    first = (
+        current_override.releases.select_related("revision", "override", "environment")
+        .defer("body")
+        .order_by("number")
+        .first()
+    )
     assert first is not None
-    design = Release(environment=held.environment, revision=first.revision)
-    found = difference(design, first)
-    context = subject.head(integration, by=by, tab="live") | {
-        "override": held,
+    design = Release(environment=current_override.environment, revision=first.revision)
+    diff = compare_releases(design, first)
+    context = subject.build_head_context(integration, by=by, tab="live") | {
+        "override": current_override,
         "first": first,
-        "difference": found,
-        "comparison": found.comparison,
-        "may_end": held.is_running and permissions.may_end_override(by),
-        "may_review": not held.is_running and held.reviewed_at is None and permissions.may_review_override(by, held),
-        "refused": refused,
+        "difference": diff,
+        "comparison": diff.comparison,
+        "may_end": current_override.is_running and permissions.may_end_override(by),
+        "may_review": not current_override.is_running
+        and current_override.reviewed_at is None
+        and permissions.may_review_override(by, current_override),
+        "refused": refusal,
         "note": request.POST.get("note", ""),
     }
-    return render(request, "console/live/override.html", context, status=409 if refused else 200)
+    return render(request, "console/live/override.html", context, status=409 if refusal else 200)
 
 
-def _ended(held: Override, by: Any, note: str) -> str:
-    release = overrides.end(held, by=by, note=note)
-    return f"The design is served again in {held.environment.name}, as release {release.number}."
+def _end(override: Override, by: Any, note: str) -> str:
+    release = overrides.end(override, by=by, note=note)
+    return f"The design is served again in {override.environment.name}, as release {release.number}."
 
 
-def _reviewed(held: Override, by: Any, note: str) -> str:
-    overrides.review(held, by=by, note=note)
+def _review(override: Override, by: Any, note: str) -> str:
+    overrides.review(override, by=by, note=note)
     return "Override reviewed."
 
 
-def posted(post: QueryDict) -> dict[str, dict[str, Any]]:
+def parse_patch(post: QueryDict) -> dict[str, dict[str, Any]]:
     """Return the patch from a form. It has only the fields that were filled in; `none` empties a list."""
     patch: dict[str, dict[str, Any]] = {}
-    for part, spec in _offered():
+    for part, spec in _list_overridable():
         typed = post.get(f"{part}.{spec.name}", "")
         if typed.strip():
-            nothing = spec.kind == "words" and typed.strip().lower() == "none"
-            patch.setdefault(part, {})[spec.name] = None if nothing else value_of(spec, typed)
+            is_cleared = spec.kind == "words" and typed.strip().lower() == "none"
+            patch.setdefault(part, {})[spec.name] = None if is_cleared else parse_control(spec, typed)
     if forced := post.get("circuit_breaker.forced", ""):
         patch.setdefault("circuit_breaker", {})["forced"] = forced
     return patch
 
 
-def _offered() -> list[tuple[str, Spec]]:
-    return [(part, spec) for part, names in FIELDS.items() for spec in specs(LIVE_PARTS[part]) if spec.name in names]
+def _list_overridable() -> list[tuple[str, Spec]]:
+    return [
+        (part, spec) for part, names in FIELDS.items() for spec in get_specs(LIVE_PARTS[part]) if spec.name in names
+    ]
 
 
-def _groups(contract: Contract, post: QueryDict, problems: dict[str, Problem]) -> list[Group]:
-    found = []
+def _build_groups(contract: Contract, post: QueryDict, problems: dict[str, Problem]) -> list[Group]:
+    groups = []
     for part in FIELDS:
-        held = getattr(contract.policy, part)
+        policy_part = getattr(contract.policy, part)
         settings = tuple(
             Setting(
                 spec,
                 f"{part}.{spec.name}",
-                written(spec, getattr(held, spec.name)),
+                format_for_control(spec, getattr(policy_part, spec.name)),
                 post.get(f"{part}.{spec.name}", ""),
-                _explained(spec, post.get(f"{part}.{spec.name}", ""), problems.get(f"{part}.{spec.name}")),
+                _explain_problem(spec, post.get(f"{part}.{spec.name}", ""), problems.get(f"{part}.{spec.name}")),
             )
-            for place, spec in _offered()
-            if place == part
+            for spec_part, spec in _list_overridable()
+            if spec_part == part
         )
-        is_open = part in ("retry", "timeouts") or any(each.typed or each.problem for each in settings)
-        found.append(Group(held.TITLE, (type(held).__doc__ or "").strip(), settings, is_open))
-    return found
+        is_open = part in ("retry", "timeouts") or any(setting.typed or setting.problem for setting in settings)
+        groups.append(Group(policy_part.TITLE, (type(policy_part).__doc__ or "").strip(), settings, is_open))
+    return groups
 
 
-def _explained(spec: Spec, typed: str, problem: Problem | None) -> Problem | None:
-    return explained(spec.quantity, typed, problem) if problem and spec.quantity else problem
+def _explain_problem(spec: Spec, typed: str, problem: Problem | None) -> Problem | None:
+    return explain_problem(spec.quantity, typed, problem) if problem and spec.quantity else problem
 
 
-def _control(path: str) -> str:
+def _get_control_name(path: str) -> str:
     """Return the control for the path of a problem: `contracts[x].policy.retry.max_retries` becomes
     `retry.max_retries`.
     """

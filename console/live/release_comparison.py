@@ -2,7 +2,7 @@
 
 from dataclasses import dataclass
 
-from console.comparison import Comparison, compared
+from console.comparison import Comparison, build_comparison
 from registry.live.document import extract_served_part
 from registry.live.overrides import apply_patch
 from registry.models import Release
@@ -10,7 +10,7 @@ from registry.record import DesignRecord
 
 
 @dataclass(frozen=True, slots=True)
-class Forced:
+class ForcedBreaker:
     """A circuit breaker that is forced open or closed in one or both of two releases."""
 
     contract: str
@@ -23,28 +23,31 @@ class Difference:
     """The differences between the settings of two releases. Their numbers, dates and authors are ignored."""
 
     comparison: Comparison
-    forced: tuple[Forced, ...]
+    forced: tuple[ForcedBreaker, ...]
 
     @property
-    def is_nothing(self) -> bool:
+    def is_empty(self) -> bool:
         return not self.comparison.contents and not self.forced
 
 
-def difference(old: Release | None, new: Release, *, apart: bool = False) -> Difference:
+def compare_releases(old: Release | None, new: Release, *, side_by_side: bool = False) -> Difference:
     """Compare the settings of two releases."""
-    before, forced_before = served(old) if old else (None, {})
-    after, forced_after = served(new)
+    before, forced_before = build_served_record(old) if old else (None, {})
+    after, forced_after = build_served_record(new)
     names = sorted({*forced_before, *forced_after})
-    forced = (Forced(name, forced_before.get(name, ""), forced_after.get(name, "")) for name in names)
-    return Difference(compared(before, after, apart=apart), tuple(each for each in forced if each.before != each.after))
+    forced = (ForcedBreaker(name, forced_before.get(name, ""), forced_after.get(name, "")) for name in names)
+    return Difference(
+        build_comparison(before, after, side_by_side=side_by_side),
+        tuple(breaker for breaker in forced if breaker.before != breaker.after),
+    )
 
 
-def served(release: Release) -> tuple[DesignRecord, dict[str, str]]:
+def build_served_record(release: Release) -> tuple[DesignRecord, dict[str, str]]:
     """Return the part of the record that a release serves, including its override, and the forced state of circuit
     breakers.
     """
     record, forced = release.revision.record, {}
     if release.override:
-        laid = apply_patch(record, release.environment.slug, release.override.patch)
-        record, forced = laid.record, laid.forced
+        overlay = apply_patch(record, release.environment.slug, release.override.patch)
+        record, forced = overlay.record, overlay.forced
     return extract_served_part(record, release.environment.slug), forced

@@ -11,11 +11,11 @@ from django.urls import reverse
 from django.views.decorators.http import require_http_methods, require_POST
 
 from console import subject
-from console.error_pages import problems_of, status_of
-from console.listings import MAX_CURSOR_LENGTH, plain
-from console.live.release_comparison import Difference, difference
-from console.numbers import number
-from console.people import signed_in
+from console.error_pages import get_status, list_problems
+from console.listings import MAX_CURSOR_LENGTH, clean_param
+from console.live.release_comparison import Difference, compare_releases
+from console.numbers import parse_number
+from console.people import get_user
 from console.requests import PageRequest
 from registry import permissions
 from registry.errors import DomainError, Invalid
@@ -33,29 +33,29 @@ PLAN_FIELDS = (
         "It is rolled back if its error rate exceeds that of the other instances by more.",
     ),
 )
-ASKS = require_http_methods(["GET", "HEAD", "POST"])
+allow_get_and_post = require_http_methods(["GET", "HEAD", "POST"])
 
 
 def history(request: PageRequest, slug: str) -> HttpResponse:
     """List all releases in one environment or in all, newest first."""
     integration = subject.find(slug)
-    chosen = plain(request.GET.get("environment", ""))
-    places = list(Environment.objects.all())
-    found = Release.objects.filter(integration=integration)
-    if any(each.slug == chosen for each in places):
-        found = found.filter(environment__slug=chosen)
-    shown = found.with_actor().select_related("revision", "released_by", "environment", "override")
-    cursor = plain(request.GET.get("cursor", ""), max_length=MAX_CURSOR_LENGTH)
-    page = paginate(shown.defer("body", "revision__document"), order="-id", cursor=cursor, size=MAX_RELEASES)
+    environment_slug = clean_param(request.GET.get("environment", ""))
+    environments = list(Environment.objects.all())
+    queryset = Release.objects.filter(integration=integration)
+    if any(environment.slug == environment_slug for environment in environments):
+        queryset = queryset.filter(environment__slug=environment_slug)
+    with_related = queryset.with_actor().select_related("revision", "released_by", "environment", "override")
+    cursor = clean_param(request.GET.get("cursor", ""), max_length=MAX_CURSOR_LENGTH)
+    page = paginate(with_related.defer("body", "revision__document"), order="-id", cursor=cursor, size=MAX_RELEASES)
     in_force = Release.objects.filter(integration=integration).in_force().values_list("pk", "revision", "environment")
-    newest = {place: (key, revision) for key, revision, place in in_force}
-    rows = [(each, *newest[each.environment_id]) for each in page.rows]
-    by = signed_in(request)
-    context = subject.head(integration, by=by, tab="live") | {
+    newest = {environment_id: (key, revision) for key, revision, environment_id in in_force}
+    rows = [(row, *newest[row.environment_id]) for row in page.rows]
+    by = get_user(request)
+    context = subject.build_head_context(integration, by=by, tab="live") | {
         "page": page,
         "rows": rows,
-        "places": places,
-        "chosen": chosen,
+        "places": environments,
+        "chosen": environment_slug,
         "may_release": permissions.may_release(by) and integration.state != Integration.State.RETIRED,
     }
     return render(request, "console/live/releases.html", context)
@@ -64,117 +64,123 @@ def history(request: PageRequest, slug: str) -> HttpResponse:
 def diff(request: PageRequest, slug: str) -> HttpResponse:
     """Show the differences between two releases in one environment."""
     integration = subject.find(slug)
-    environment = _environment(request.GET.get("environment", ""))
-    new = _release(integration, environment, request.GET.get("to", ""))
+    environment = _get_environment(request.GET.get("environment", ""))
+    new = _get_release(integration, environment, request.GET.get("to", ""))
     if request.GET.get("from"):
-        old: Release | None = _release(integration, environment, request.GET["from"])
+        old: Release | None = _get_release(integration, environment, request.GET["from"])
     elif new.kind == Release.Kind.ROLLOUT:
         return redirect("rollout", slug, new.rollout.pk)
     else:
-        earlier = _of(integration, environment).filter(number__lt=new.number)
+        earlier = _select_releases(integration, environment).filter(number__lt=new.number)
         old = earlier.order_by("-number").first()
-    context = subject.head(integration, by=signed_in(request), tab="live") | {
+    context = subject.build_head_context(integration, by=get_user(request), tab="live") | {
         "environment": environment,
         "old": old,
         "new": new,
-        **_told(difference(old, new, apart=request.GET.get("view") == "side")),
+        **_build_diff_context(compare_releases(old, new, side_by_side=request.GET.get("view") == "side")),
     }
     return render(request, "console/live/diff.html", context)
 
 
-@ASKS
+@allow_get_and_post
 def release(request: PageRequest, slug: str) -> HttpResponse:
     """Release an approved revision in an environment, now or at a scheduled time, or promote it from another
     environment.
     """
     integration = subject.find(slug)
-    environment = _environment(request.GET.get("environment", ""))
+    environment = _get_environment(request.GET.get("environment", ""))
     before = releases.get_in_force(integration, environment)
     source = environment.promoted_from and releases.get_in_force(integration, environment.promoted_from)
-    by, version = signed_in(request), request.GET.get("version", "")
+    by, version = get_user(request), request.GET.get("version", "")
     permissions.require_releaser(by)
-    offered = source.revision if source else integration.in_force
-    revision = subject.revision(integration, version) if version else offered
+    default_revision = source.revision if source else integration.in_force
+    revision = subject.get_revision(integration, version) if version else default_revision
     if revision is None:
         raise Http404("This integration has no version that can be released there.")
     problems: list[Problem] = []
     status = HTTPStatus.OK
     if request.method == "POST":
         try:
-            return _released(request, integration, environment, revision, by)
-        except DomainError as refused:
-            problems, status = problems_of(refused), status_of(refused)
-    then = _then(before, environment, revision)
+            return _submit_release(request, integration, environment, revision, by)
+        except DomainError as error:
+            problems, status = list_problems(error), get_status(error)
+    planned_release = _plan_release(before, environment, revision)
     is_served = before is not None and before.revision_id == revision.pk
-    context = subject.head(integration, by=by, tab="live") | {
+    context = subject.build_head_context(integration, by=by, tab="live") | {
         "environment": environment,
         "source": source,
         "before": before,
         "revision": revision,
         "is_served": is_served,
-        "problems": {each.path: each for each in problems},
+        "problems": {problem.path: problem for problem in problems},
         "posted": request.POST,
         "plan": [
             (name, *texts, request.POST.get(name, getattr(rollouts.Plan(), name))) for name, *texts in PLAN_FIELDS
         ],
         "checks": [] if is_served else release_checks.check_release(integration, revision, environment),
-        **_told(difference(before, then)),
+        **_build_diff_context(compare_releases(before, planned_release)),
     }
     return render(request, "console/live/release.html", context, status=status)
 
 
-def _released(
+def _submit_release(
     request: PageRequest, integration: Integration, environment: Environment, revision: Revision, by: Any
 ) -> HttpResponse:
-    reason, seen = request.POST.get("reason", ""), number(request.POST.get("seen", ""))
+    reason, seen = request.POST.get("reason", ""), parse_number(request.POST.get("seen", ""))
     if request.POST.get("when") == "gradually":
-        started = rollouts.start(revision, environment, _plan(request.POST), by=by, reason=reason, seen_release=seen)
+        started = rollouts.start(
+            revision, environment, _parse_plan(request.POST), by=by, reason=reason, seen_release=seen
+        )
         return redirect("rollout", integration.slug, started.pk)
     if request.POST.get("when") == "later":
-        made = schedules.schedule(revision, environment, due_at=_moment(request.POST), by=by, reason=reason)
-        words = f"{revision.version} will be served in {environment.name} from {made.due_at:%d %B %Y, %H:%M} UTC."
+        scheduled = schedules.schedule(revision, environment, due_at=_parse_due_at(request.POST), by=by, reason=reason)
+        message = (
+            f"{revision.version} will be served in {environment.name} from {scheduled.due_at:%d %B %Y, %H:%M} UTC."
+        )
     else:
         source = environment.promoted_from
-        first = releases.get_in_force(integration, source) if source else None
-        if first is not None and first.revision_id == revision.pk:
+        source_release = releases.get_in_force(integration, source) if source else None
+        if source_release is not None and source_release.revision_id == revision.pk:
             issued = releases.promote(integration, environment, by=by, reason=reason, seen_release=seen)
         else:
             issued = releases.publish(revision, environment, by=by, reason=reason, seen_release=seen)
-        words = f"{revision.version} is served in {environment.name} as release {issued.number}."
-    messages.success(request, words)
-    return redirect(_live(integration, environment))
+        message = f"{revision.version} is served in {environment.name} as release {issued.number}."
+    messages.success(request, message)
+    return redirect(_build_live_url(integration, environment))
 
 
-@ASKS
+@allow_get_and_post
 def roll_back(request: PageRequest, slug: str) -> HttpResponse:
     """Release older settings again, after showing the differences and asking for a reason."""
     integration = subject.find(slug)
-    environment = _environment(request.GET.get("environment", ""))
-    target = _release(integration, environment, request.GET.get("to", ""))
-    by, problem, status = signed_in(request), None, HTTPStatus.OK
+    environment = _get_environment(request.GET.get("environment", ""))
+    target = _get_release(integration, environment, request.GET.get("to", ""))
+    by, problem, status = get_user(request), None, HTTPStatus.OK
     permissions.require_releaser(by)
     before = releases.get_in_force(integration, environment)
     assert before is not None
     if request.method == "POST":
-        reason, seen = request.POST.get("reason", ""), number(request.POST.get("seen", ""))
+        reason, seen = request.POST.get("reason", ""), parse_number(request.POST.get("seen", ""))
         try:
-            made = releases.roll_back(target, by=by, reason=reason, seen_release=seen)
-        except DomainError as refused:
-            problem, status = refused, status_of(refused)
+            new_release = releases.roll_back(target, by=by, reason=reason, seen_release=seen)
+        except DomainError as error:
+            problem, status = error, get_status(error)
         else:
-            words = f"{environment.name} serves {made.revision.version} again, as release {made.number}."
-            messages.success(request, words)
-            return redirect(_live(integration, environment))
-    then = _then(before, environment, target.revision)
+            message = (
+                f"{environment.name} serves {new_release.revision.version} again, as release {new_release.number}."
+            )
+            messages.success(request, message)
+            return redirect(_build_live_url(integration, environment))
+    planned_release = _plan_release(before, environment, target.revision)
     waiting = ScheduledRelease.objects.waiting().filter(integration=integration, environment=environment)
-    context = subject.head(integration, by=by, tab="live") | {
+    context = subject.build_head_context(integration, by=by, tab="live") | {
         "environment": environment,
         "target": target,
         "before": before,
         "scheduled": waiting.select_related("revision").first(),
         "reason": request.POST.get("reason", ""),
         "problem": problem,
-        **_told(difference(before, then)),
+        **_build_diff_context(compare_releases(before, planned_release)),
     }
     return render(request, "console/live/roll_back.html", context, status=status)
 
@@ -187,46 +193,46 @@ def cancel(request: PageRequest, slug: str, key: int) -> HttpResponse:
         integration__slug=slug,
         pk=key,
     )
-    schedules.cancel(scheduled, by=signed_in(request))
-    words = f"{scheduled.revision.version} will not be served in {scheduled.environment.name} at that time."
-    messages.success(request, words)
-    return redirect(_live(scheduled.integration, scheduled.environment))
+    schedules.cancel(scheduled, by=get_user(request))
+    message = f"{scheduled.revision.version} will not be served in {scheduled.environment.name} at that time."
+    messages.success(request, message)
+    return redirect(_build_live_url(scheduled.integration, scheduled.environment))
 
 
-def _then(before: Release | None, environment: Environment, revision: Revision) -> Release:
+def _plan_release(before: Release | None, environment: Environment, revision: Revision) -> Release:
     """Return the release that would be created. An active override continues to apply to it."""
     return Release(environment=environment, revision=revision, override=before.override if before else None)
 
 
-def _told(found: Difference) -> dict[str, Any]:
-    return {"difference": found, "comparison": found.comparison}
+def _build_diff_context(changes: Difference) -> dict[str, Any]:
+    return {"difference": changes, "comparison": changes.comparison}
 
 
-def _live(integration: Integration, environment: Environment) -> str:
+def _build_live_url(integration: Integration, environment: Environment) -> str:
     return f"{reverse('live', args=[integration.slug])}?environment={environment.slug}"
 
 
-def _environment(slug: str) -> Environment:
-    return get_object_or_404(Environment.objects.select_related("promoted_from"), slug=plain(slug))
+def _get_environment(slug: str) -> Environment:
+    return get_object_or_404(Environment.objects.select_related("promoted_from"), slug=clean_param(slug))
 
 
-def _of(integration: Integration, environment: Environment) -> Any:
-    found = Release.objects.filter(integration=integration, environment=environment).defer("body")
-    return found.with_actor().select_related("revision", "override", "environment", "released_by")
+def _select_releases(integration: Integration, environment: Environment) -> Any:
+    queryset = Release.objects.filter(integration=integration, environment=environment).defer("body")
+    return queryset.with_actor().select_related("revision", "override", "environment", "released_by")
 
 
-def _release(integration: Integration, environment: Environment, text: str) -> Release:
-    found: Release = get_object_or_404(_of(integration, environment), number=number(text))
-    return found
+def _get_release(integration: Integration, environment: Environment, text: str) -> Release:
+    numbered_release: Release = get_object_or_404(_select_releases(integration, environment), number=parse_number(text))
+    return numbered_release
 
 
-def _plan(posted: Any) -> rollouts.Plan:
+def _parse_plan(posted: Any) -> rollouts.Plan:
     """Read the plan of a rollout. A value that isn't a number is refused as out of range."""
-    values = {name: number(posted.get(name, "").strip()) for name in rollouts.RANGES}
+    values = {name: parse_number(posted.get(name, "").strip()) for name in rollouts.RANGES}
     return rollouts.Plan(**{name: -1 if value is None else value for name, value in values.items()})
 
 
-def _moment(posted: Any) -> datetime:
+def _parse_due_at(posted: Any) -> datetime:
     try:
         return datetime.fromisoformat(posted.get("due_at", "")).replace(tzinfo=UTC)
     except ValueError:

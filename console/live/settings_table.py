@@ -31,35 +31,35 @@ class Group:
     values: tuple[Value, ...]
 
 
-def groups(body: dict[str, Any]) -> list[Group]:
+def build_groups(body: dict[str, Any]) -> list[Group]:
     """Return the settings of a release, without fields that only identify it."""
-    return list(_groups(body))
+    return list(_iter_groups(body))
 
 
-def _groups(body: dict[str, Any]) -> Iterator[Group]:
+def _iter_groups(body: dict[str, Any]) -> Iterator[Group]:
     for name, contract in (body.get("contracts") or {}).items():
-        plain = {key: value for key, value in contract.items() if not isinstance(value, dict | list)}
-        yield _group(name, plain)
+        scalars = {key: value for key, value in contract.items() if not isinstance(value, dict | list)}
+        yield _build_group(name, scalars)
         for key in LIVE_PARTS:
             if part := contract.get(key):
-                yield _group(f"{name}: {labels.format_field(key).lower()}", part)
+                yield _build_group(f"{name}: {labels.format_field(key).lower()}", part)
         if contract.get("errors"):
-            yield Group(f"{name}: errors", tuple(_error(row) for row in contract["errors"]))
+            yield Group(f"{name}: errors", tuple(_build_error_value(row) for row in contract["errors"]))
     for name, topic in (body.get("topics") or {}).items():
-        yield _group(name, topic)
+        yield _build_group(name, topic)
     if body.get("tracing"):
-        yield _group("Tracing", body["tracing"])
+        yield _build_group("Tracing", body["tracing"])
 
 
-def _group(title: str, part: dict[str, Any]) -> Group:
-    known = sorted(part.items(), key=lambda item: _ORDER.index(item[0]) if item[0] in _ORDER else len(_ORDER))
+def _build_group(title: str, part: dict[str, Any]) -> Group:
+    ordered = sorted(part.items(), key=lambda item: _ORDER.index(item[0]) if item[0] in _ORDER else len(_ORDER))
     return Group(
         title,
-        tuple(Value(labels.format_field(name), name, labels.format_setting(name, value)) for name, value in known),
+        tuple(Value(labels.format_field(name), name, labels.format_setting(name, value)) for name, value in ordered),
     )
 
 
-def _error(row: dict[str, Any]) -> Value:
+def _build_error_value(row: dict[str, Any]) -> Value:
     return Value(
         f"{row.get('status', '')} {row.get('code', '')}".strip(), "action", labels.format_choice(row.get("action", ""))
     )

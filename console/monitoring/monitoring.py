@@ -7,7 +7,7 @@ from django.http import HttpResponse
 from django.shortcuts import render
 
 from console import subject
-from console.people import signed_in
+from console.people import get_user
 from console.requests import PageRequest
 from registry import permissions
 from registry.models import Environment, Integration
@@ -32,7 +32,7 @@ CHANNELS = {"pagerduty": "PagerDuty", "slack": "Slack", "email": "E-mail", "webh
 
 
 @dataclass(frozen=True, slots=True)
-class Line:
+class EnvironmentRow:
     """An environment with its current values."""
 
     current: EnvironmentHealth
@@ -43,18 +43,19 @@ class Line:
 
 def monitoring(request: PageRequest, slug: str) -> HttpResponse:
     """Show what is known about the version in force in each environment."""
-    by, integration = signed_in(request), subject.find(slug)
-    context = subject.head(integration, by=by, tab="monitoring")
+    by, integration = get_user(request), subject.find(slug)
+    context = subject.build_head_context(integration, by=by, tab="monitoring")
     design = next(designs.iter_subjects(slug), None)
     if design is not None and integration.in_force is not None:
-        made = build_plan(design)
-        lines = _lines(integration, design)
-        places = [each.current.environment for each in lines]
+        alert_plan = build_plan(design)
+        lines = _build_rows(integration, design)
+        environments = [line.current.environment for line in lines]
         context |= {
             "alerts": [
-                (each, [(CHANNELS[route.channel], route) for route in made.find_routes(each)]) for each in made.alerts
+                (alert, [(CHANNELS[route.channel], route) for route in alert_plan.find_routes(alert)])
+                for alert in alert_plan.alerts
             ],
-            "left_out": made.left_out + made.unrouted,
+            "left_out": alert_plan.left_out + alert_plan.unrouted,
             "sla": design.record.sla,
             "lines": lines,
             "pact_problem": pact_broker.find_problem(integration),
@@ -63,32 +64,38 @@ def monitoring(request: PageRequest, slug: str) -> HttpResponse:
             "outages": synthetic_checks.list_outages(integration),
             "may_keep_checks": permissions.may_manage_checks(by, integration),
             "badges": [
-                (place, badges.build_path(slug, place.slug), badges.build_url(slug, place.slug)) for place in places
+                (environment, badges.build_path(slug, environment.slug), badges.build_url(slug, environment.slug))
+                for environment in environments
             ],
-            "files": [(each, f"/api/v1/integrations/{slug}/monitoring/{each.name}") for each in RENDERINGS],
+            "files": [
+                (rendering, f"/api/v1/integrations/{slug}/monitoring/{rendering.name}") for rendering in RENDERINGS
+            ],
             "page_url": request.build_absolute_uri(request.path),
-            **_metrics(design, places),
+            **_build_metrics_context(design, environments),
         }
     return render(request, "console/monitoring/monitoring.html", context)
 
 
-def _lines(integration: Integration, design: Subject) -> list[Line]:
+def _build_rows(integration: Integration, design: Subject) -> list[EnvironmentRow]:
     performances, allowed = service_levels.load_by_environment(integration), compute_budget(design)
     return [
-        Line(each, found, found.budget_left(allowed) if found else None)
-        for each in current.load_by_environment(integration)
-        for found in [performances.get(each.environment.pk)]
+        EnvironmentRow(values, performance, performance.budget_left(allowed) if performance else None)
+        for values in current.load_by_environment(integration)
+        for performance in [performances.get(values.environment.pk)]
     ]
 
 
-def _metrics(design: Subject, environments: list[Environment]) -> dict[str, Any]:
+def _build_metrics_context(design: Subject, environments: list[Environment]) -> dict[str, Any]:
     """Return the record's metrics with their current values in Prometheus, if one is configured."""
-    listed: list[Metric] = [each for each in design.record.monitoring.metrics if each.name]
+    metrics: list[Metric] = [metric for metric in design.record.monitoring.metrics if metric.name]
     try:
-        found = prometheus.fetch_current_values(design.slug, [each.name or "" for each in listed])
-    except prometheus.PrometheusError as problem:
-        return {"prometheus_problem": str(problem)}
-    if found is None:
+        current_values = prometheus.fetch_current_values(design.slug, [metric.name or "" for metric in metrics])
+    except prometheus.PrometheusError as error:
+        return {"prometheus_problem": str(error)}
+    if current_values is None:
         return {}
-    values = [(each, [found.get((each.name or "", place.slug)) for place in environments]) for each in listed]
+    values = [
+        (metric, [current_values.get((metric.name or "", environment.slug)) for environment in environments])
+        for metric in metrics
+    ]
     return {"metrics": values, "places": environments}

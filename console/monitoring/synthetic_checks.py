@@ -9,8 +9,8 @@ from django.urls import reverse
 from django.views.decorators.http import require_http_methods
 
 from console import subject
-from console.error_pages import problems_of, status_of
-from console.people import signed_in
+from console.error_pages import get_status, list_problems
+from console.people import get_user
 from console.requests import PageRequest
 from registry import permissions
 from registry.errors import DomainError
@@ -52,34 +52,34 @@ HELP = {
 @require_http_methods(["GET", "HEAD", "POST"])
 def edit(request: PageRequest, slug: str, environment: str, contract: str) -> HttpResponse:
     """Start the check of a contract in one environment, change what it requests, or stop it."""
-    by, integration = signed_in(request), subject.find(slug)
+    by, integration = get_user(request), subject.find(slug)
     permissions.require_check_keeper(by, integration)
     if integration.in_force is None:
         raise Http404("No version is approved yet.")
-    found = synthetic_checks.find(integration, environment, contract)
-    if found is None:
+    target = synthetic_checks.find(integration, environment, contract)
+    if target is None:
         raise Http404("The approved version has no such contract in this environment.")
-    path, secret = found.path, found.check.secret if found.check else ""
+    path, secret = target.path, target.check.secret if target.check else ""
     problems: list[Problem] = []
     status = HTTPStatus.OK
     if request.method == "POST":
         path, secret = request.POST.get("path", ""), request.POST.get("secret", "")
         try:
-            if request.POST.get("act") == "stop" and found.check:
-                synthetic_checks.stop(found.check, by=by)
-                messages.success(request, f"The check of {contract} in {found.environment.name} is stopped.")
+            if request.POST.get("act") == "stop" and target.check:
+                synthetic_checks.stop(target.check, by=by)
+                messages.success(request, f"The check of {contract} in {target.environment.name} is stopped.")
             else:
-                synthetic_checks.start(integration, found.environment, contract, path=path, secret=secret, by=by)
-                messages.success(request, f"{contract} in {found.environment.name} is checked within a minute.")
-        except DomainError as refused:
-            problems, status = problems_of(refused), status_of(refused)
+                synthetic_checks.start(integration, target.environment, contract, path=path, secret=secret, by=by)
+                messages.success(request, f"{contract} in {target.environment.name} is checked within a minute.")
+        except DomainError as error:
+            problems, status = list_problems(error), get_status(error)
         else:
             return redirect(f"{reverse('monitoring', args=[slug])}#checks")
-    context = subject.head(integration, by=by, tab="monitoring") | {
-        "found": found,
-        "help": dict(zip(("does", "label", "path", "secret"), HELP[found.protocol], strict=True)),
+    context = subject.build_head_context(integration, by=by, tab="monitoring") | {
+        "found": target,
+        "help": dict(zip(("does", "label", "path", "secret"), HELP[target.protocol], strict=True)),
         "path": path,
         "secret": secret,
-        "problems": {each.path: each for each in problems},
+        "problems": {problem.path: problem for problem in problems},
     }
     return render(request, "console/monitoring/synthetic_check.html", context, status=status)

@@ -46,5 +46,5 @@ class WebhookForm(forms.Form):
         return self.cleaned_data["format"] or Webhook.Format.CLOUDEVENTS
 
     @staticmethod
-    def initial_of(webhook: Webhook) -> dict[str, Any]:
+    def build_initial(webhook: Webhook) -> dict[str, Any]:
         return {name: getattr(webhook, name) for name in ("name", "format", "url", "team", "kinds", "is_active")}

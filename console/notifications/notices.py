@@ -7,43 +7,43 @@ from django.shortcuts import get_object_or_404, redirect, render
 from django.urls import reverse
 from django.views.decorators.http import require_POST, require_safe
 
-from console.accounts.account import page as account_page
+from console.accounts.account import render_page as account_page
 from console.accounts.forms import AwayForm
-from console.forms import put_problems
-from console.people import signed_in
+from console.forms import add_form_errors
+from console.people import get_user
 from console.requests import PageRequest
 from registry.errors import Invalid
 from registry.models import Delegation, Notice, paginate
 from registry.services.accounts import delegations, preferences
 from registry.services.notifications import notices as telling
 
-MAX_COUNTED = 99
+MAX_COUNT = 99
 STOP_POLLING = 286
 """The HTTP status that tells htmx to insert the response and stop polling."""
 
 
 def notices(request: PageRequest) -> HttpResponse:
     """List the user's notices, newest first. A POST request marks some or all of them as read."""
-    by = signed_in(request)
+    by = get_user(request)
     if request.method == "POST":
         telling.mark_read(by, [int(key) for key in request.POST.getlist("notice") if _is_key(key)] or None)
         return redirect("notices")
     cursor = request.GET.get("cursor", "").replace("\x00", "")
     page = paginate(Notice.objects.filter(person=by), order="-id", cursor=cursor)
-    return render(request, "console/notifications/notices.html", {"page": page, "unread": _unread(request)})
+    return render(request, "console/notifications/notices.html", {"page": page, "unread": _count_unread(request)})
 
 
 @require_safe
-def opened(request: PageRequest, key: int) -> HttpResponse:
+def open_notice(request: PageRequest, key: int) -> HttpResponse:
     """Mark a notice as read, and redirect to its subject."""
-    by = signed_in(request)
+    by = get_user(request)
     notice = get_object_or_404(Notice, pk=key, person=by)
     telling.mark_read(by, [notice.pk])
     return redirect(notice.url)
 
 
 @require_safe
-def count(request: PageRequest) -> HttpResponse:
+def unread_count(request: PageRequest) -> HttpResponse:
     """Return the number of unread notices. The page loads it separately, so as not to wait for it.
 
     A user whose session has ended is told so once. This is not an error, because only this background request failed.
@@ -53,50 +53,51 @@ def count(request: PageRequest) -> HttpResponse:
     if not request.user.is_authenticated:
         return render(request, "console/notifications/notices_ended.html", status=STOP_POLLING)
     return render(
-        request, "console/notifications/notices_count.html", {"unread": _unread(request), "most": MAX_COUNTED}
+        request, "console/notifications/notices_count.html", {"unread": _count_unread(request), "most": MAX_COUNT}
     )
 
 
 @require_POST
-def mail(request: PageRequest) -> HttpResponse:
+def set_mail(request: PageRequest) -> HttpResponse:
     """Turn notices by e-mail on or off."""
-    wanted = "wants_mail" in request.POST
-    preferences.choose_mail(signed_in(request), wants_mail=wanted)
-    messages.success(request, "Notices are also sent by e-mail." if wanted else "Notices are shown here only.")
+    wants_mail = "wants_mail" in request.POST
+    preferences.choose_mail(get_user(request), wants_mail=wants_mail)
+    messages.success(request, "Notices are also sent by e-mail." if wants_mail else "Notices are shown here only.")
     return redirect("account")
 
 
 @require_POST
 def away(request: PageRequest) -> HttpResponse:
     """Delegate the user's signatures to someone else."""
-    by = signed_in(request)
+    by = get_user(request)
     form = AwayForm(request.POST, by=by)
     if form.is_valid():
         try:
-            given = delegations.delegate(by=by, **form.as_said())
-        except Invalid as refused:
-            put_problems(form, refused)
+            delegation = delegations.delegate(by=by, **form.to_arguments())
+        except Invalid as error:
+            add_form_errors(form, error)
         else:
-            until = f"{given.last_moment:%d %B %Y}"
-            messages.success(request, f"{given.delegate.name} can sign for you until {until}.")
+            until = f"{delegation.last_moment:%d %B %Y}"
+            messages.success(request, f"{delegation.delegate.name} can sign for you until {until}.")
             return redirect("account")
     return account_page(request, {"away_form": form}, status=422)
 
 
 @require_POST
-def end(request: PageRequest, key: int) -> HttpResponse:
+def end_delegation(request: PageRequest, key: int) -> HttpResponse:
     """End a delegation now."""
-    held = get_object_or_404(Delegation.objects.select_related("holder", "delegate"), pk=key)
-    delegations.end_delegation(held, by=signed_in(request))
+    delegation = get_object_or_404(Delegation.objects.select_related("holder", "delegate"), pk=key)
+    delegations.end_delegation(delegation, by=get_user(request))
     messages.success(
-        request, f"{held.delegate.name} no longer signs for {held.holder.name}. Existing signatures stay valid."
+        request,
+        f"{delegation.delegate.name} no longer signs for {delegation.holder.name}. Existing signatures stay valid.",
     )
     return redirect("account")
 
 
-def _unread(request: PageRequest) -> int:
-    found = Notice.objects.filter(person=signed_in(request), read_at__isnull=True)
-    return found[: MAX_COUNTED + 1].count()
+def _count_unread(request: PageRequest) -> int:
+    unread = Notice.objects.filter(person=get_user(request), read_at__isnull=True)
+    return unread[: MAX_COUNT + 1].count()
 
 
 def _is_key(text: str) -> bool:

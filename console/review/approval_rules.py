@@ -4,8 +4,8 @@ from django.contrib import messages
 from django.http import HttpResponse
 from django.shortcuts import get_object_or_404, redirect, render
 
-from console.forms import put_problems
-from console.people import signed_in
+from console.forms import add_form_errors
+from console.people import get_user
 from console.requests import PageRequest
 from console.review.forms import ApprovalRuleForm
 from registry import permissions
@@ -17,30 +17,30 @@ from registry.services.review import approvals
 def rules(request: PageRequest) -> HttpResponse:
     """List the rules by weight, highest first, and the requirement that applies if no rule matches."""
     context = {
-        "rules": [(each, _wanted(each.minimums)) for each in ApprovalRule.objects.all()],
-        "otherwise": _wanted(ALL_FIVE["minimums"]),
-        "may_manage": permissions.may_manage_approval_rules(signed_in(request)),
+        "rules": [(rule, _list_minimums(rule.minimums)) for rule in ApprovalRule.objects.all()],
+        "otherwise": _list_minimums(ALL_FIVE["minimums"]),
+        "may_manage": permissions.may_manage_approval_rules(get_user(request)),
     }
     return render(request, "console/review/approval_rules.html", context)
 
 
 def edit(request: PageRequest, key: int = 0) -> HttpResponse:
     """Create or change a rule."""
-    by = signed_in(request)
+    by = get_user(request)
     permissions.require_approval_rule_editor(by)
-    held = get_object_or_404(ApprovalRule, pk=key) if key else None
-    form = ApprovalRuleForm(request.POST or None, initial=ApprovalRuleForm.initial_of(held) if held else None)
+    rule = get_object_or_404(ApprovalRule, pk=key) if key else None
+    form = ApprovalRuleForm(request.POST or None, initial=ApprovalRuleForm.build_initial(rule) if rule else None)
     if request.method == "POST" and form.is_valid():
         try:
-            saved = approvals.save_rule(rule=held, by=by, **form.as_said())
-        except Invalid as refused:
-            put_problems(form, refused)
+            saved = approvals.save_rule(rule=rule, by=by, **form.to_arguments())
+        except Invalid as error:
+            add_form_errors(form, error)
         else:
             messages.success(request, f"{saved.name} is saved. It applies to new reviews.")
             return redirect("approval-rules")
-    context = {"form": form, "held": held, "noun": "approval rule", "back": "approval-rules"}
+    context = {"form": form, "held": rule, "noun": "approval rule", "back": "approval-rules"}
     return render(request, "console/review/approval_rule.html", context, status=422 if form.errors else 200)
 
 
-def _wanted(minimums: dict[str, int]) -> list[tuple[str, int]]:
+def _list_minimums(minimums: dict[str, int]) -> list[tuple[str, int]]:
     return [(Role(role).label, minimums[role]) for role in Role.values if minimums.get(role)]

@@ -15,11 +15,11 @@ from registry.record import SECTIONS, DesignRecord, documents, labels, pointers
 from registry.services.review import threads as services
 
 MAX_THREADS = 200
-MAX_PLACES = 300
+MAX_SUBJECTS = 300
 
 
 @dataclass(frozen=True, slots=True)
-class Said:
+class CommentDisplay:
     """A comment, with its proposed value next to the current one."""
 
     comment: Comment
@@ -28,12 +28,12 @@ class Said:
 
 
 @dataclass(frozen=True, slots=True)
-class Shown:
+class ThreadDisplay:
     """A thread as it is shown to one user."""
 
     thread: Thread
     label: str
-    comments: tuple[Said, ...]
+    comments: tuple[CommentDisplay, ...]
     may_resolve: bool
     problem: str = ""
     text: str = ""
@@ -41,66 +41,68 @@ class Shown:
     @property
     def is_new(self) -> bool:
         """Whether the thread has comments since this user's last visit."""
-        return any(each.is_new for each in self.comments)
+        return any(comment.is_new for comment in self.comments)
 
 
 @dataclass(frozen=True, slots=True)
-class NotSent:
+class PendingDisplay:
     """A comment that its author has not sent yet."""
 
     comment: PendingComment
     label: str
 
 
-Talk = TypeVar("Talk", Shown, NotSent)
+Talk = TypeVar("Talk", ThreadDisplay, PendingDisplay)
 
 
 @dataclass(frozen=True, slots=True)
-class Place:
+class ThreadSubject:
     """A possible subject of a thread: a section, or a field that changed."""
 
     path: str
     label: str
 
 
-def shown(revision: Revision, record: DesignRecord, *, by: Person, since: Visit | None) -> list[Shown]:
+def list_threads(revision: Revision, record: DesignRecord, *, by: Person, since: Visit | None) -> list[ThreadDisplay]:
     """Return the threads of a revision, open ones first, then by age with the oldest first."""
     comments = Prefetch("comments", Comment.objects.select_related("by", "decided_by"))
-    found = Thread.objects.filter(revision=revision).select_related("opened_by", "resolved_by")
-    threads = list(found.prefetch_related(comments).order_by("opened_at", "id")[:MAX_THREADS])
-    settles = bool(threads) and _settles(revision, by)
-    made = [
-        Shown(
-            each,
-            label_of(each.path),
+    queryset = Thread.objects.filter(revision=revision).select_related("opened_by", "resolved_by")
+    threads = list(queryset.prefetch_related(comments).order_by("opened_at", "id")[:MAX_THREADS])
+    may_resolve_all = bool(threads) and _may_resolve_all(revision, by)
+    displays = [
+        ThreadDisplay(
+            thread,
+            format_path(thread.path),
             tuple(
-                Said(comment, _value(record, each.path) if comment.proposes else None, _is_new(comment, by, since))
-                for comment in each.comments.all()
+                CommentDisplay(
+                    comment, _get_value(record, thread.path) if comment.proposes else None, _is_new(comment, by, since)
+                )
+                for comment in thread.comments.all()
             ),
-            each.opened_by_id == by.pk or settles,
+            thread.opened_by_id == by.pk or may_resolve_all,
         )
-        for each in threads
+        for thread in threads
     ]
-    return sorted(made, key=lambda each: each.thread.is_resolved)
+    return sorted(displays, key=lambda display: display.thread.is_resolved)
 
 
-def not_sent(revision: Revision, *, by: Person) -> list[NotSent]:
+def list_pending(revision: Revision, *, by: Person) -> list[PendingDisplay]:
     """Return this user's unsent comments in order."""
-    found = PendingComment.objects.filter(person=by, revision=revision)
-    return [NotSent(each, label_of(each.path)) for each in found]
+    pending = PendingComment.objects.filter(person=by, revision=revision)
+    return [PendingDisplay(comment, format_path(comment.path)) for comment in pending]
 
 
-def by_place(said: Iterable[Talk], shown: Container[str]) -> tuple[dict[str, list[Talk]], list[Talk]]:
+def group_by_path(displays: Iterable[Talk], visible_paths: Container[str]) -> tuple[dict[str, list[Talk]], list[Talk]]:
     """Return the comments for each of the places on the page, and the remaining comments."""
-    beside: defaultdict[str, list[Talk]] = defaultdict(list)
+    by_path: defaultdict[str, list[Talk]] = defaultdict(list)
     rest: list[Talk] = []
-    for each in said:
-        path = each.thread.path if isinstance(each, Shown) else each.comment.path
-        (beside[path] if path in shown else rest).append(each)
-    return dict(beside), rest
+    for display in displays:
+        path = display.thread.path if isinstance(display, ThreadDisplay) else display.comment.path
+        (by_path[path] if path in visible_paths else rest).append(display)
+    return dict(by_path), rest
 
 
-def label_of(path: str) -> str:
+def format_path(path: str) -> str:
     """Convert a pointer to a label: “Contracts › payments-api › Policy › Retry › Max retries”."""
     if not path:
         return "The whole record"
@@ -111,22 +113,22 @@ def label_of(path: str) -> str:
     return " › ".join(step[1:-1] if step.startswith("[") else labels.format_field(step) for step in steps)
 
 
-def places(changes: Sequence[Change], also: str) -> list[Place]:
+def list_subjects(changes: Sequence[Change], extra_path: str) -> list[ThreadSubject]:
     """Return the possible subjects of a new thread: the whole record, each section, and each changed field."""
-    paths: Iterable[str] = ["", *SECTIONS, *(each.path for each in changes[:MAX_PLACES]), also]
-    return [Place(path, label_of(path)) for path in dict.fromkeys(paths)]
+    paths: Iterable[str] = ["", *SECTIONS, *(change.path for change in changes[:MAX_SUBJECTS]), extra_path]
+    return [ThreadSubject(path, format_path(path)) for path in dict.fromkeys(paths)]
 
 
-def proposal(record: DesignRecord, path: str, typed: str) -> Any:
+def parse_proposal(record: DesignRecord, path: str, typed: str) -> Any:
     """Convert a typed proposal to plain data, or return MISSING if the path does not take a single value."""
     section = path.split(".")[0].split("[")[0]
     if section not in SECTIONS:
         return services.MISSING
-    found = fields.control_at(section, getattr(record, section), path)
-    return services.MISSING if found is None else fields.value_of(found[0], typed)
+    control = fields.find_control(section, getattr(record, section), path)
+    return services.MISSING if control is None else fields.parse_control(control[0], typed)
 
 
-def _value(record: DesignRecord, path: str) -> Any:
+def _get_value(record: DesignRecord, path: str) -> Any:
     try:
         return documents.dump(pointers.resolve(record, path))
     except (KeyError, ValueError):
@@ -137,6 +139,6 @@ def _is_new(comment: Comment, by: Person, since: Visit | None) -> bool:
     return since is not None and comment.by_id != by.pk and comment.at > since.at
 
 
-def _settles(revision: Revision, by: Person) -> bool:
-    wrote = permissions.select_contributions_since_approval(revision.integration).filter(person=by)
-    return permissions.may_release(by) and not wrote.exists()
+def _may_resolve_all(revision: Revision, by: Person) -> bool:
+    contributions = permissions.select_contributions_since_approval(revision.integration).filter(person=by)
+    return permissions.may_release(by) and not contributions.exists()

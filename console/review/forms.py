@@ -21,28 +21,28 @@ class ApprovalRuleForm(forms.Form):
         help_text="If several rules match, the one with the highest weight applies.",
     )
     criticalities = forms.MultipleChoiceField(
-        choices=[(each, labels.format_choice(each)) for each in get_args(Criticality)],
+        choices=[(value, labels.format_choice(value)) for value in get_args(Criticality)],
         required=False,
         widget=forms.CheckboxSelectMultiple,
         label="Criticality",
         help_text="None selected: any.",
     )
     types = forms.MultipleChoiceField(
-        choices=[(each, labels.format_choice(each)) for each in get_args(IntegrationType)],
+        choices=[(value, labels.format_choice(value)) for value in get_args(IntegrationType)],
         required=False,
         widget=forms.CheckboxSelectMultiple,
         label="Type",
         help_text="None selected: any.",
     )
     touches = forms.MultipleChoiceField(
-        choices=[(each, labels.format_field(each)) for each in SECTIONS],
+        choices=[(section, labels.format_field(section)) for section in SECTIONS],
         required=False,
         widget=forms.CheckboxSelectMultiple,
         label="The change affects one of",
         help_text="None selected: any section.",
     )
     within = forms.MultipleChoiceField(
-        choices=[(each, labels.format_field(each)) for each in SECTIONS],
+        choices=[(section, labels.format_field(section)) for section in SECTIONS],
         required=False,
         widget=forms.CheckboxSelectMultiple,
         label="The change affects only",
@@ -56,21 +56,21 @@ class ApprovalRuleForm(forms.Form):
     )
     is_active = forms.BooleanField(required=False, initial=True, label="In use")
 
-    def __init__(self, *args: Any, **options: Any) -> None:
-        super().__init__(*args, **options)
+    def __init__(self, *args: Any, **kwargs: Any) -> None:
+        super().__init__(*args, **kwargs)
         for role in Role:
             self.fields[role.value] = forms.IntegerField(
                 min_value=0, max_value=MAX_SIGNATURES, initial=1, label=f"Signatures: {role.label.lower()}"
             )
         self.order_fields(["name", "weight", "criticalities", "types", "touches", "within", *Role.values])
 
-    def as_said(self) -> dict[str, Any]:
+    def to_arguments(self) -> dict[str, Any]:
         """Return the values as the service expects them."""
-        given = dict(self.cleaned_data)
-        return given | {"minimums": {role: given.pop(role) for role in Role.values}}
+        cleaned = dict(self.cleaned_data)
+        return cleaned | {"minimums": {role: cleaned.pop(role) for role in Role.values}}
 
     @staticmethod
-    def initial_of(rule: ApprovalRule) -> dict[str, Any]:
+    def build_initial(rule: ApprovalRule) -> dict[str, Any]:
         names = ("name", "weight", "criticalities", "types", "touches", "within", "threads_block", "is_active")
         minimums = {role: rule.minimums.get(role, 0) for role in Role.values}
         return {name: getattr(rule, name) for name in names} | minimums

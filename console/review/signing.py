@@ -11,10 +11,10 @@ from django.views.decorators.http import require_http_methods
 
 from console import subject
 from console.accounts import single_sign_on
-from console.comparison import compared
-from console.people import signed_in
+from console.comparison import build_comparison
+from console.people import get_user
 from console.requests import PageRequest
-from console.review.review import judge_review, last_signature, rounds_of
+from console.review.review import describe_last_signature, judge_review, select_rounds
 from registry import permissions
 from registry.errors import Conflict, NotAllowed
 from registry.models import MEANINGS, ROLE_SECTIONS, Integration, Person, Review, Role, SignOff
@@ -26,88 +26,97 @@ from registry.services.review import reviews
 @require_http_methods(["GET", "HEAD", "POST"])
 def sign(request: PageRequest, slug: str, role: str) -> HttpResponse:
     """Show the effect of a signature, and sign after the user has entered the password."""
-    return _answer(request, slug, role, carried=False)
+    return _handle(request, slug, role, carried=False)
 
 
 @require_http_methods(["GET", "HEAD", "POST"])
 def carry(request: PageRequest, slug: str, role: str) -> HttpResponse:
     """Do the same for a signature that is carried over from an earlier round."""
-    return _answer(request, slug, role, carried=True)
+    return _handle(request, slug, role, carried=True)
 
 
-def _answer(request: PageRequest, slug: str, role: str, *, carried: bool) -> HttpResponse:
+def _handle(request: PageRequest, slug: str, role: str, *, carried: bool) -> HttpResponse:
     if role not in Role.values:
         raise Http404(role)
     integration = subject.find(slug)
     confirmation = single_sign_on.take_confirmation(request)
     form = confirmation.form if confirmation else {name: request.POST.get(name, "") for name in ("review", "seen")}
     is_sent = confirmation is not None or request.method == "POST"
-    shown = _meant(integration, form["review"])
-    if shown is None:
+    review = _find_review(integration, form["review"])
+    if review is None:
         raise Http404("nothing is under review")
-    by = signed_in(request)
-    seen = form["seen"] if is_sent else request.GET.get("seen", shown.content_hash)
-    offer = next((each for each in permissions.list_role_offers(by, shown) if each.role == role), None)
+    by = get_user(request)
+    seen = form["seen"] if is_sent else request.GET.get("seen", review.content_hash)
+    offer = next((candidate for candidate in permissions.list_role_offers(by, review) if candidate.role == role), None)
     if offer is None:
         raise Http404(f"this review asks for no {role}")
     if confirmation:
-        return _signed(request, integration, shown, offer, seen, carried=carried, identity=confirmation.identity)
+        return _sign(request, integration, review, offer, seen, carried=carried, identity=confirmation.identity)
     if is_sent and (by.has_usable_password() or not settings.OIDC_ISSUER):
-        return _signed(request, integration, shown, offer, seen, carried=carried)
-    if own := _own(shown, role, by):
-        return _outcome(request, integration, shown, seen, own=own, status=200)
-    if seen != shown.content_hash or not shown.is_open:
-        return _outcome(request, integration, shown, seen)
+        return _sign(request, integration, review, offer, seen, carried=carried)
+    if own_sign_off := _find_own_sign_off(review, role, by):
+        return _render_not_signed(request, integration, review, seen, own_sign_off=own_sign_off, status=200)
+    if seen != review.content_hash or not review.is_open:
+        return _render_not_signed(request, integration, review, seen)
     if not offer.allowed:
         raise NotAllowed(offer.reason, "See the review page for who may sign.")
     if is_sent:
-        return single_sign_on.confirm(request, {"review": str(shown.pk), "seen": seen})
-    return _page(request, integration, shown, offer, carried=carried and offer.carries is not None)
+        return single_sign_on.confirm(request, {"review": str(review.pk), "seen": seen})
+    return _render_page(request, integration, review, offer, carried=carried and offer.carries is not None)
 
 
-def _meant(integration: Integration, key: str) -> Review | None:
+def _find_review(integration: Integration, key: str) -> Review | None:
     """Return the review that the form was opened for, or else the newest. A later round can have the same text."""
-    rounds = rounds_of(integration)
-    found: Review | None = (
+    rounds = select_rounds(integration)
+    review: Review | None = (
         rounds.filter(pk=int(key)).first() if key.isascii() and key.isdigit() and len(key) < 19 else rounds.first()
     )
-    return found
+    return review
 
 
-def _own(shown: Review, role: str, by: Person) -> SignOff | None:
+def _find_own_sign_off(review: Review, role: str, by: Person) -> SignOff | None:
     """Return this user's signature for the role, if there is one."""
-    given = SignOff.objects.filter(review=shown, role=role, person=by, voided_at__isnull=True)
-    return given.first()
+    sign_offs = SignOff.objects.filter(review=review, role=role, person=by, voided_at__isnull=True)
+    return sign_offs.first()
 
 
-def _signed(
+def _sign(
     request: PageRequest,
     integration: Integration,
-    shown: Review,
+    review: Review,
     offer: RoleOffer,
     seen: str,
     *,
     carried: bool,
     identity: Identity | None = None,
 ) -> HttpResponse:
-    by, password = signed_in(request), request.POST.get("password", "")
-    give = reviews.carry_over if carried else reviews.sign
+    by, password = get_user(request), request.POST.get("password", "")
+    sign_review = reviews.carry_over if carried else reviews.sign
     try:
-        give(shown, role=offer.role, by=by, password=password, identity=identity, seen_hash=seen)
-    except Conflict as refused:
-        now = rounds_of(integration).get(pk=shown.pk)
-        return _outcome(request, integration, now, seen, refused=refused, own=_own(shown, offer.role, by))
-    except NotAllowed as refused:
+        sign_review(review, role=offer.role, by=by, password=password, identity=identity, seen_hash=seen)
+    except Conflict as error:
+        fresh_review = select_rounds(integration).get(pk=review.pk)
+        return _render_not_signed(
+            request,
+            integration,
+            fresh_review,
+            seen,
+            error=error,
+            own_sign_off=_find_own_sign_off(review, offer.role, by),
+        )
+    except NotAllowed as error:
         if not offer.allowed:
             raise
-        return _page(request, integration, shown, offer, carried=carried, refused=refused, status=403)
-    after = Review.objects.select_related("revision").filter(pk=shown.pk).first()
-    if after is None:
+        return _render_page(request, integration, review, offer, carried=carried, error=error, status=403)
+    signed_review = Review.objects.select_related("revision").filter(pk=review.pk).first()
+    if signed_review is None:
         # An external user approved the change that removes their team, and no longer sees the integration.
         messages.success(request, "Signed. The version is approved and served from now on.")
         return redirect("home")
-    if not after.is_open:
-        messages.success(request, f"Signed. Version {after.revision.version} is approved and served from now on.")
+    if not signed_review.is_open:
+        messages.success(
+            request, f"Signed. Version {signed_review.revision.version} is approved and served from now on."
+        )
     elif carried:
         messages.success(request, f"Your signature as {offer.role.label.lower()} also applies to this round.")
     else:
@@ -115,24 +124,24 @@ def _signed(
     return redirect(f"{reverse('review', args=[integration.slug])}?signed={offer.role.value}")
 
 
-def _page(
+def _render_page(
     request: PageRequest,
     integration: Integration,
-    shown: Review,
+    review: Review,
     offer: RoleOffer,
     *,
     carried: bool,
-    refused: NotAllowed | None = None,
+    error: NotAllowed | None = None,
     status: int = 200,
 ) -> HttpResponse:
-    standing = [each for each in shown.sign_offs.all() if each.voided_at is None]
-    still_missing = shown.wanted - len(standing) - 1
-    base = shown.revision.based_on
-    comparison = compared(base.record if base else None, shown.record)
-    verdict = judge_review(shown)
-    changed = {each.section for each in comparison.changes}
-    context: dict[str, Any] = subject.head(integration, by=signed_in(request), tab="review") | {
-        "review": shown,
+    valid = [sign_off for sign_off in review.sign_offs.all() if sign_off.voided_at is None]
+    still_missing = review.wanted - len(valid) - 1
+    base = review.revision.based_on
+    comparison = build_comparison(base.record if base else None, review.record)
+    verdict = judge_review(review)
+    changed = {change.section for change in comparison.changes}
+    context: dict[str, Any] = subject.build_head_context(integration, by=get_user(request), tab="review") | {
+        "review": review,
         "offer": offer,
         "carried": carried,
         "meaning": MEANINGS[offer.role],
@@ -141,31 +150,31 @@ def _page(
         "comparison": comparison,
         "verdict": verdict,
         "still_missing": still_missing,
-        "last": None if still_missing else last_signature(shown, verdict),
-        "refused": refused,
+        "last": None if still_missing else describe_last_signature(review, verdict),
+        "refused": error,
     }
     return render(request, "console/review/sign.html", context, status=status)
 
 
-def _outcome(
+def _render_not_signed(
     request: PageRequest,
     integration: Integration,
-    shown: Review,
+    review: Review,
     seen: str,
     *,
-    refused: Conflict | None = None,
-    own: SignOff | None = None,
+    error: Conflict | None = None,
+    own_sign_off: SignOff | None = None,
     status: int = 409,
 ) -> HttpResponse:
     """Explain why nothing was signed: the user has already signed, or the page was opened for a different text."""
-    before = None if own else integration.reviews.filter(content_hash=seen.replace("\x00", "")).first()
-    now = shown.revision.record if not shown.is_open else shown.record
-    context = subject.head(integration, by=signed_in(request), tab="review") | {
-        "review": shown,
-        "own": own,
-        "refused": refused,
+    before = None if own_sign_off else integration.reviews.filter(content_hash=seen.replace("\x00", "")).first()
+    record = review.revision.record if not review.is_open else review.record
+    context = subject.build_head_context(integration, by=get_user(request), tab="review") | {
+        "review": review,
+        "own": own_sign_off,
+        "refused": error,
         "seen": before,
-        "comparison": compared(before.record, now) if before else None,
-        "ended": not shown.is_open,
+        "comparison": build_comparison(before.record, record) if before else None,
+        "ended": not review.is_open,
     }
     return render(request, "console/review/sign_stale.html", context, status=status)

@@ -11,11 +11,11 @@ from django.urls import reverse
 from django.views.decorators.http import require_POST
 
 from console import subject
-from console.numbers import number
-from console.people import signed_in
+from console.numbers import parse_number
+from console.people import get_user
 from console.requests import PageRequest
 from console.review import discussion
-from console.review.review import refused_page
+from console.review.review import render_with_error
 from registry.errors import DomainError
 from registry.models import Comment, Thread
 from registry.quantities.plurals import format_count
@@ -33,37 +33,37 @@ def begin(request: PageRequest, slug: str) -> HttpResponse:
     value = threads.MISSING
     typed = request.POST.get("value", "")
     if "propose" in request.POST or typed.strip():
-        value = discussion.proposal(revision.record, path, typed)
+        value = discussion.parse_proposal(revision.record, path, typed)
         if value is threads.MISSING:
-            return refused_page(
+            return render_with_error(
                 request, slug, "Values can only be proposed for a single field. Choose one, or only comment."
             )
-    by = signed_in(request)
+    by = get_user(request)
     try:
         if "later" in request.POST:
             pending.add(revision, path=path, text=text, proposal=value, by=by)
             return redirect(f"{reverse('review', args=[slug])}#{path.partition('.')[0].partition('[')[0]}")
         thread = threads.open_thread(revision, path=path, text=text, proposal=value, by=by)
-    except DomainError as refused:
-        return refused_page(request, slug, _words(refused))
+    except DomainError as error:
+        return render_with_error(request, slug, _describe_error(error))
     return redirect(f"{reverse('review', args=[slug])}#thread-{thread.pk}")
 
 
 @require_POST
 def comments(request: PageRequest, slug: str) -> HttpResponse:
     """Send the collected comments, or delete one of them."""
-    integration, by = subject.find(slug), signed_in(request)
+    integration, by = subject.find(slug), get_user(request)
     revision = integration.current
     assert revision is not None
     revision.integration = integration
     key = request.POST.get("remove", "")
     if key:
-        pending.remove(number(key) or 0, by=by)
+        pending.remove(parse_number(key) or 0, by=by)
         return redirect("review", slug)
     try:
         count = pending.send(revision, by=by)
-    except DomainError as refused:
-        return refused_page(request, slug, _words(refused))
+    except DomainError as error:
+        return render_with_error(request, slug, _describe_error(error))
     if count:
         messages.success(request, f"{format_count(count, 'comment')} sent.")
     return redirect("review", slug)
@@ -74,42 +74,44 @@ def mark_viewed(request: PageRequest, slug: str) -> HttpResponse:
     """Mark a section of the open review as viewed or not viewed."""
     integration = subject.find(slug)
     key = request.POST.get("review", "")
-    found = integration.reviews.filter(pk=number(key) or 0)
+    matching_reviews = integration.reviews.filter(pk=parse_number(key) or 0)
     section = request.POST.get("section", "")
-    viewed.mark(get_object_or_404(found), section, is_viewed=request.POST.get("viewed") == "1", by=signed_in(request))
+    viewed.mark(
+        get_object_or_404(matching_reviews), section, is_viewed=request.POST.get("viewed") == "1", by=get_user(request)
+    )
     return redirect(f"{reverse('review', args=[slug])}#{section}")
 
 
 @require_POST
 def thread(request: PageRequest, slug: str, key: int) -> HttpResponse:
     """Reply to a thread or resolve it."""
-    held = get_object_or_404(Thread.objects.select_related("revision"), pk=key, revision__integration__slug=slug)
-    by = signed_in(request)
+    target = get_object_or_404(Thread.objects.select_related("revision"), pk=key, revision__integration__slug=slug)
+    by = get_user(request)
     try:
         if "resolve" in request.POST:
-            threads.resolve(held, by=by)
+            threads.resolve(target, by=by)
         elif "later" in request.POST:
-            pending.add(held.revision, thread=held, text=request.POST.get("text", ""), by=by)
+            pending.add(target.revision, thread=target, text=request.POST.get("text", ""), by=by)
         else:
-            threads.reply(held, text=request.POST.get("text", ""), by=by)
-    except DomainError as refused:
-        return refused_page(request, slug, _words(refused), thread=held.pk)
-    return redirect(f"{reverse('review', args=[slug])}#thread-{held.pk}")
+            threads.reply(target, text=request.POST.get("text", ""), by=by)
+    except DomainError as error:
+        return render_with_error(request, slug, _describe_error(error), thread=target.pk)
+    return redirect(f"{reverse('review', args=[slug])}#thread-{target.pk}")
 
 
 @require_POST
 def proposal(request: PageRequest, slug: str, key: int) -> HttpResponse:
     """Accept or decline a proposed value."""
-    found = Comment.objects.select_related("thread", "by")
-    held = get_object_or_404(found, pk=key, thread__revision__integration__slug=slug)
-    act: Callable[..., object] = threads.decline if "decline" in request.POST else threads.accept
+    queryset = Comment.objects.select_related("thread", "by")
+    comment = get_object_or_404(queryset, pk=key, thread__revision__integration__slug=slug)
+    decide: Callable[..., object] = threads.decline if "decline" in request.POST else threads.accept
     try:
-        done = act(held, by=signed_in(request))
-    except DomainError as refused:
-        return refused_page(request, slug, _words(refused), thread=held.thread_id)
-    if act is threads.decline:
-        messages.info(request, f"Declined. {held.by.name} is notified.")
-    elif done is None:
+        new_round = decide(comment, by=get_user(request))
+    except DomainError as error:
+        return render_with_error(request, slug, _describe_error(error), thread=comment.thread_id)
+    if decide is threads.decline:
+        messages.info(request, f"Declined. {comment.by.name} is notified.")
+    elif new_round is None:
         messages.info(request, "Accepted. The version is a draft again: check it, then submit it.")
         return redirect("submit", slug)
     else:
@@ -119,7 +121,7 @@ def proposal(request: PageRequest, slug: str, key: int) -> HttpResponse:
     return redirect("review", slug)
 
 
-def _words(refused: DomainError) -> str:
-    problems = getattr(refused, "problems", ())
-    said = [f"The {each.path or 'comment'} {each.message}. {each.fix}" for each in problems]
-    return " ".join(said) or f"{refused.message} {refused.fix}"
+def _describe_error(error: DomainError) -> str:
+    problems = getattr(error, "problems", ())
+    sentences = [f"The {problem.path or 'comment'} {problem.message}. {problem.fix}" for problem in problems]
+    return " ".join(sentences) or f"{error.message} {error.fix}"

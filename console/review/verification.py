@@ -4,8 +4,8 @@ from django.http import Http404, HttpResponse
 from django.shortcuts import redirect, render
 
 from console import subject
-from console.numbers import number
-from console.people import signed_in
+from console.numbers import parse_number
+from console.people import get_user
 from console.requests import PageRequest
 from registry import permissions, signing
 from registry.models import Review
@@ -16,22 +16,22 @@ from registry.services.review import verification
 def verify(request: PageRequest, digest: str = "") -> HttpResponse:
     """Look up a content hash, a release hash or an ETag, show who signed it, and verify the content."""
     typed = digest or request.GET.get("hash", "").replace("\x00", "").strip()
-    found = verification.extract_hash(typed)
-    if found and digest != found:
-        return redirect("verify", found)
-    verified = verification.verify(found) if found else None
+    parsed_hash = verification.extract_hash(typed)
+    if parsed_hash and digest != parsed_hash:
+        return redirect("verify", parsed_hash)
+    verified = verification.verify(parsed_hash) if parsed_hash else None
     context = {"typed": typed, "verified": verified, "keys": signing.export_public_keys()}
-    known = verified is not None and verified.is_known
-    return render(request, "console/review/verify.html", context, status=404 if typed and not known else 200)
+    is_known = verified is not None and verified.is_known
+    return render(request, "console/review/verify.html", context, status=404 if typed and not is_known else 200)
 
 
 def evidence(request: PageRequest, slug: str) -> HttpResponse:
     """Download the evidence for the round in `?review=`, or else for the newest."""
     integration = subject.find(slug)
-    permissions.require_log_reader(signed_in(request))
+    permissions.require_log_reader(get_user(request))
     rounds = Review.objects.filter(integration=integration).select_related("integration", "revision", "submitted_by")
     key = request.GET.get("review", "")
-    if key and number(key) is None:
+    if key and parse_number(key) is None:
         raise Http404("no such review")
     review = (rounds.filter(pk=int(key)) if key else rounds.order_by("-id")).first()
     if review is None:

@@ -12,8 +12,8 @@ _MARKDOWN = MarkdownIt("js-default").disable("image")
 def commonmark(text: str) -> SafeString:
     """HTML is escaped, images are not loaded, and headings stay below those of the page."""
     tokens = _MARKDOWN.parse(text)
-    for each in tokens:
-        each.attrs.pop("style", None)
-        if each.type in ("heading_open", "heading_close"):
-            each.tag = "h3"
+    for token in tokens:
+        token.attrs.pop("style", None)
+        if token.type in ("heading_open", "heading_close"):
+            token.tag = "h3"
     return SafeString(_MARKDOWN.renderer.render(tokens, _MARKDOWN.options, {}))

@@ -16,36 +16,36 @@ from registry.record.contracts import Definition, Frame
 
 register = template.Library()
 
-_PLACE = re.compile(r"\bline (\d{1,7}), column (\d{1,7})\b", re.IGNORECASE)
+_POSITION = re.compile(r"\bline (\d{1,7}), column (\d{1,7})\b", re.IGNORECASE)
 
 
 @register.simple_tag
-def proto_tables(record: DesignRecord, definition: Definition, number: int) -> definitions.Source | None:
+def proto_tables(record: DesignRecord, definition: Definition, number: int) -> definitions.ProtoTables | None:
     """Return the services and types of a contract's .proto source. `number` is its position in the document."""
     if not sources.is_within_limit(record, definition):
         return None
-    return definitions.source(definition.proto or "", f"contract-{number}-type")
+    return definitions.build_tables(definition.proto or "", f"contract-{number}-type")
 
 
 @register.filter
-def placed(message: str, element_id: str) -> SafeString | str:
+def link_position(message: str, element_id: str) -> SafeString | str:
     """Return a message in which the position in the source text is a link to that position."""
-    found = _PLACE.search(message)
-    if not found:
+    match = _POSITION.search(message)
+    if not match:
         return message
     return format_html(
         '{}<a href="#{}" data-at="{}:{}">{}</a>{}',
-        message[: found.start()],
+        message[: match.start()],
         element_id,
-        found[1],
-        found[2],
-        found[0],
-        message[found.end() :],
+        match[1],
+        match[2],
+        match[0],
+        message[match.end() :],
     )
 
 
 @register.filter
-def type_link(name: definitions.Named) -> SafeString | str:
+def type_link(name: definitions.TypeLink) -> SafeString | str:
     """Return a type's name, as a link if the type is declared in the same source."""
     return format_html('<a href="#{}">{}</a>', name.anchor, name.text) if name.anchor else name.text
 
@@ -69,27 +69,27 @@ def schema_table(schema: str | None) -> properties.Table:
 @register.filter
 def schema_rows(table: properties.Table) -> SafeString:
     """Return the rows of such a table. A large record has thousands, which a template renders slowly."""
-    has_words = table.has_details
-    return SafeString("\n".join(_schema_row(row, has_words=has_words) for row in table.rows))
+    has_description = table.has_details
+    return SafeString("\n".join(_render_schema_row(row, has_words=has_description) for row in table.rows))
 
 
-def _schema_row(row: properties.Row, *, has_words: bool) -> str:
+def _render_schema_row(row: properties.Row, *, has_words: bool) -> str:
     start = '<tr class="way">' if row.is_way else "<tr>"
     required = ' <span class="tag">required</span>' if row.is_required else ""
     name = f'<th scope="row" class="is-depth-{row.depth}"><span class="mono">{escape(row.name)}</span>{required}</th>'
     allowed = row.range and f'<span class="small">{escape(row.range[0].upper() + row.range[1:])}</span>'
-    words = f"<td>{escape(row.doc)}{allowed}</td>" if has_words else ""
-    return f"{start}{name}\n<td>{escape(row.type)}</td>\n{words}</tr>"
+    description = f"<td>{escape(row.doc)}{allowed}</td>" if has_words else ""
+    return f"{start}{name}\n<td>{escape(row.type)}</td>\n{description}</tr>"
 
 
 @register.filter
 def by_side(frames: tuple[Frame, ...]) -> list[tuple[str, list[tuple[int, Frame]]]]:
     """Group numbered frames by sender: the consumer's, then the provider's, then those without a stated sender."""
-    placed = list(enumerate(frames, start=1))
+    numbered = list(enumerate(frames, start=1))
     sides = [
-        (side, [each for each in placed if (each[1].sent_by or "") == side]) for side in ("consumer", "provider", "")
+        (side, [pair for pair in numbered if (pair[1].sent_by or "") == side]) for side in ("consumer", "provider", "")
     ]
-    return [each for each in sides if each[1]]
+    return [group for group in sides if group[1]]
 
 
 @register.filter
@@ -108,8 +108,8 @@ def routing_examples(definition: Definition) -> tuple[list[str], list[str]]:
 @register.filter
 def file_names(pattern: str) -> list[str]:
     """Return example file names for a pattern, or none if the pattern is invalid or has no placeholders."""
-    found = files.read(pattern)
-    return files.list_examples(pattern, timezone.now()) if found.varies and not found.problems else []
+    parsed = files.read(pattern)
+    return files.list_examples(pattern, timezone.now()) if parsed.varies and not parsed.problems else []
 
 
 @register.filter

@@ -14,24 +14,24 @@ register = template.Library()
 @register.simple_tag
 def control(field: Control) -> SafeString:
     """Render a field of the editor with its label, help, problems and findings."""
-    return html.control(field)
+    return html.render_control(field)
 
 
 @register.simple_tag
 def cell(field: Control, help_id: str) -> SafeString:
     """Render a field in a table cell, with its problems and findings. The help is in the column's header."""
-    return html.typed(field, in_cell=True, help_id=help_id) + html.notes(field)
+    return html.render_input(field, in_cell=True, help_id=help_id) + html.render_notes(field)
 
 
 @register.filter
-def plain(value: Any) -> str:
+def as_text(value: Any) -> str:
     """Return a value, a list of values or a whole item as text."""
     if value in (None, "", [], {}):
         return "not stated"
     if isinstance(value, bool):
         return "yes" if value else "no"
     if isinstance(value, dict | list):
-        if isinstance(value, list) and not any(isinstance(each, dict) for each in value):
-            return ", ".join(str(each) for each in value)
+        if isinstance(value, list) and not any(isinstance(element, dict) for element in value):
+            return ", ".join(str(element) for element in value)
         return str(yaml.safe_dump(value, sort_keys=False, allow_unicode=True, width=100)).rstrip()
     return str(value)

@@ -10,7 +10,7 @@ from django.template.loader import render_to_string
 from django.utils.safestring import SafeString
 
 from console import navigation
-from console.icons import icon
+from console.icons import render_icon
 from console.listings import Column
 from console.templatetags.shown import NOT_STATED, ago, choice, level, state_badge
 
@@ -20,19 +20,21 @@ register = template.Library()
 @register.simple_tag
 def integration_cells(row: Any, columns: Iterable[Column]) -> SafeString:
     cells = (CELLS[column.name] for column in columns if column.name in CELLS)
-    return SafeString(_name(row) + "\n".join(f"<td {attributes}>{content(row)}</td>" for attributes, content in cells))
+    return SafeString(
+        _render_name(row) + "\n".join(f"<td {attributes}>{content(row)}</td>" for attributes, content in cells)
+    )
 
 
-def _name(row: Any) -> str:
-    slug, name, url = escape(row.slug), escape(row.name), navigation.address("integrations")
-    badge = f' <span class="badge is-bad">{icon("warning")}Overridden</span>' if row.overridden else ""
+def _render_name(row: Any) -> str:
+    slug, name, url = escape(row.slug), escape(row.name), navigation.get_url("integrations")
+    badge = f' <span class="badge is-bad">{render_icon("warning")}Overridden</span>' if row.overridden else ""
     return (
         f'<td class="choose"><input type="checkbox" name="chosen" value="{slug}" aria-label="Choose {name}"></td>\n'
         f'<th scope="row"><a class="row-link" href="{url}{slug}/">{name}</a>{badge}</th>\n'
     )
 
 
-def _parties(row: Any) -> str:
+def _render_parties(row: Any) -> str:
     consumers, providers = (
         escape(", ".join(dict.fromkeys(system for role, system in row.party_systems if role == side)))
         for side in ("consumer", "provider")
@@ -42,37 +44,37 @@ def _parties(row: Any) -> str:
     return f'<span><span class="side">{consumers or "?"}</span> → <span class="side">{providers or "?"}</span></span>'
 
 
-def _version(row: Any) -> str:
+def _render_version(row: Any) -> str:
     version, badge = f"{row.current__major}.{row.current__minor}", state_badge(row.current__state)
     return f'<span class="paired"><span class="version">{version}</span> {badge}</span>'
 
 
 @functools.lru_cache
-def _findings(errors: int, warnings: int) -> str:
+def _render_findings(errors: int, warnings: int) -> str:
     tally = render_to_string("components/weight.html", {"integration": {"errors": errors, "warnings": warnings}})
     return f"<span>{tally}</span>" if errors or warnings else ""
 
 
-def _tags(row: Any) -> str:
-    url = navigation.address("integrations")
+def _render_tags(row: Any) -> str:
+    url = navigation.get_url("integrations")
     links = " ".join(f'<a class="tag" href="{url}?tag={tag}">{tag}</a>' for tag in map(escape, row.tag_slugs))
     return links and f"<span>{links}</span>"
 
 
-def _owner(row: Any) -> str:
+def _render_owner(row: Any) -> str:
     return f'<span class="nowrap">{escape(row.owner_name)}</span>' if row.owner_name else ""
 
 
 CELLS: dict[str, tuple[str, Callable[[Any], str]]] = {
-    "parties": ('data-label="Parties"', _parties),
+    "parties": ('data-label="Parties"', _render_parties),
     "project": ('data-label="Project"', lambda row: escape(row.project) or NOT_STATED),
     "type": ('data-label="Type"', lambda row: escape(choice(row.type)) or NOT_STATED),
     "criticality": ('data-label="Criticality"', lambda row: level(row.criticality)),
     "state": ('data-label="State"', lambda row: f"<span>{state_badge(row.state)}</span>"),
-    "revision": ('data-label="Newest version"', _version),
-    "findings": ('data-label="Findings"', lambda row: _findings(row.errors, row.warnings)),
-    "tags": ('class="tags" data-label="Tags"', _tags),
-    "owner": ('data-label="Owner"', _owner),
+    "revision": ('data-label="Newest version"', _render_version),
+    "findings": ('data-label="Findings"', lambda row: _render_findings(row.errors, row.warnings)),
+    "tags": ('class="tags" data-label="Tags"', _render_tags),
+    "owner": ('data-label="Owner"', _render_owner),
     "created": ('class="nowrap" data-label="Created"', lambda row: ago(row.created_at)),
     "updated": ('class="nowrap" data-label="Changed"', lambda row: ago(row.updated_at)),
 }

@@ -15,7 +15,7 @@ register = template.Library()
 
 
 @register.filter
-def address(hit: Hit) -> str:
+def hit_url(hit: Hit) -> str:
     """Return the address of a result. For a match in a document, it leads to the exact field."""
     match hit.kind:
         case "system" | "team" | "environment":
@@ -36,20 +36,20 @@ def address(hit: Hit) -> str:
 
 
 @register.filter
-def found(text: Marked) -> SafeString:
+def highlight_matches(text: Marked) -> SafeString:
     """Highlight the matches in a text."""
-    parts = (format_html("<mark>{}</mark>", part) if is_found else part for part, is_found in text)
+    parts = (format_html("<mark>{}</mark>", part) if is_match else part for part, is_match in text)
     return format_html_join("", "{}", ((part,) for part in parts))
 
 
 @register.filter
-def within(asked: SearchQuery, kind: str) -> str:
+def search_url_for_kind(query: SearchQuery, kind: str) -> str:
     """Return the address of the same search for one kind of result."""
-    return f"{reverse('search')}?{urlencode({'q': f'{asked.text} in:{kind}'})}"
+    return f"{reverse('search')}?{urlencode({'q': f'{query.text} in:{kind}'})}"
 
 
 @register.filter
-def everywhere(asked: SearchQuery) -> str:
+def search_url_for_all(query: SearchQuery) -> str:
     """Return the address of the same search for all kinds of results."""
-    text = " ".join(each for each in asked.text.split() if not each.startswith("in:"))
+    text = " ".join(word for word in query.text.split() if not word.startswith("in:"))
     return f"{reverse('search')}?{urlencode({'q': text})}"

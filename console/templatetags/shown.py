@@ -28,7 +28,7 @@ register = template.Library()
 
 NOT_STATED = mark_safe('<span class="not-stated">Not stated<span class="yet"> yet</span></span>')
 
-register.simple_tag(icons.icon)
+register.simple_tag(icons.render_icon)
 
 # State: (color, shape)
 _STATES = {
@@ -89,7 +89,7 @@ _STATES |= {
     "failed": ("is-bad", "error"),
     "not_checked": ("", "dashed"),
 }
-_SHORT = ((86_400, "d"), (3_600, "h"), (60, "min"))
+_SHORT_UNITS = ((86_400, "d"), (3_600, "h"), (60, "min"))
 _UNITS = ((86_400, "day"), (3_600, "hour"), (60, "minute"), (1, "second"))
 
 
@@ -97,14 +97,17 @@ _UNITS = ((86_400, "day"), (3_600, "hour"), (60, "minute"), (1, "second"))
 @functools.lru_cache(typed=True)
 def state_badge(state: str, word: str = "") -> SafeString:
     """Show a state with a shape, a word and a color."""
-    colour, shape = _STATES.get(state, ("", "outline"))
+    color, shape = _STATES.get(state, ("", "outline"))
     return format_html(
-        '<span class="badge {}">{}{}</span>', colour, icons.icon(shape), word or state.replace("_", " ").capitalize()
+        '<span class="badge {}">{}{}</span>',
+        color,
+        icons.render_icon(shape),
+        word or state.replace("_", " ").capitalize(),
     )
 
 
 @register.simple_tag
-def standing_badge(state: str, count: int) -> SafeString:
+def instance_badge(state: str, count: int) -> SafeString:
     """Show how many instances are in a state."""
     word = {"on": "up to date", "differs": "with other content"}.get(state, state)
     return state_badge(state, f"{count:,} {word}")
@@ -116,7 +119,7 @@ def level(value: str | None) -> SafeString:
     """Show a criticality or severity as bars and a word."""
     if not value:
         return not_stated()
-    return format_html('<span class="level is-{}">{}{}</span>', value, icons.bars(value), value.capitalize())
+    return format_html('<span class="level is-{}">{}{}</span>', value, icons.draw_bars(value), value.capitalize())
 
 
 @register.simple_tag
@@ -132,7 +135,7 @@ def choice(value: str | None) -> str:
 
 
 @register.filter
-def act(kind: str) -> str:
+def event_label(kind: str) -> str:
     """Return the description of an event in the audit log."""
     return event_names.LABELS.get(kind, kind)
 
@@ -140,13 +143,13 @@ def act(kind: str) -> str:
 @register.filter
 def visible(text: str | None) -> SafeString:
     """Show external text with its invisible characters made visible."""
-    return visible_text.visible(text or "")
+    return visible_text.make_visible(text or "")
 
 
 @register.filter
-def noticed(text: str) -> SafeString:
+def invisible_characters(text: str) -> SafeString:
     """List the invisible characters in a field's text and their positions, or return an empty string."""
-    return visible_text.noticed(text)
+    return visible_text.describe_invisible(text)
 
 
 @register.filter
@@ -165,18 +168,18 @@ def duration(value: str | None) -> str | SafeString:
 
 
 @register.filter
-def ago(moment: datetime | None) -> str | SafeString:
+def ago(at: datetime | None) -> str | SafeString:
     """Show how long ago or how far ahead a time is, with the exact time as a tooltip."""
-    if moment is None:
+    if at is None:
         return "never"
-    exact = moment.astimezone(timezone.get_default_timezone())
-    return _time(exact, _relative(timezone.now() - moment, exact))
+    exact = at.astimezone(timezone.get_default_timezone())
+    return _render_time(exact, _format_relative(timezone.now() - at, exact))
 
 
 @register.filter
-def exactly(moment: datetime) -> SafeString:
+def exact_time(at: datetime) -> SafeString:
     """Show a time to the second, for comparison with logs."""
-    exact = moment.astimezone(timezone.get_default_timezone())
+    exact = at.astimezone(timezone.get_default_timezone())
     return format_html(
         '<time datetime="{}">{}</time>',
         exact.isoformat(timespec="milliseconds"),
@@ -185,17 +188,17 @@ def exactly(moment: datetime) -> SafeString:
 
 
 @register.filter
-def lasting(since: datetime | None) -> str:
+def time_since(since: datetime | None) -> str:
     """Return the time since `since` in a form short enough for a badge, such as "4 min"."""
     if since is None:
         return ""
     seconds = max(0, int((timezone.now() - since).total_seconds()))
-    size, unit = next(((size, unit) for size, unit in _SHORT if seconds >= size), (1, "s"))
+    size, unit = next(((size, unit) for size, unit in _SHORT_UNITS if seconds >= size), (1, "s"))
     return f"{seconds // size}\N{NO-BREAK SPACE}{unit}"
 
 
 @register.filter
-def moment(text: str) -> datetime | None:
+def parse_time(text: str) -> datetime | None:
     """Parse a time that is stored as text."""
     return datetime.fromisoformat(text) if text else None
 
@@ -203,65 +206,65 @@ def moment(text: str) -> datetime | None:
 @register.filter
 def spark(traffic: Traffic) -> SafeString:
     """Draw a small chart of the calls in the last hour."""
-    return charts.last_hour(traffic)
+    return charts.draw_last_hour(traffic)
 
 
 @register.filter
-def shares(parts: tuple[redrive_progress.Part, ...]) -> SafeString:
+def shares(parts: tuple[redrive_progress.Segment, ...]) -> SafeString:
     """Draw the progress bar of a redrive."""
-    return redrive_progress.bar(parts)
+    return redrive_progress.draw_bar(parts)
 
 
 @register.filter
-def in_time(seconds: int | None) -> str:
+def seconds_in_words(seconds: int | None) -> str:
     """Return a number of seconds in words, such as "2 minutes"."""
-    size, unit = next((each for each in _UNITS if (seconds or 0) >= each[0]), (1, "second"))
+    size, unit = next((pair for pair in _UNITS if (seconds or 0) >= pair[0]), (1, "second"))
     count = round((seconds or 0) / size)
     return f"{count}\N{NO-BREAK SPACE}{unit}{'' if count == 1 else 's'}"
 
 
 @register.filter
-def day(moment: datetime | None) -> str | SafeString:
+def day(at: datetime | None) -> str | SafeString:
     """Show a date, with the exact time as a tooltip."""
-    if moment is None:
+    if at is None:
         return ""
-    exact = moment.astimezone(timezone.get_default_timezone())
-    return _time(exact, exact.strftime("%d %b %Y").lstrip("0"))
+    exact = at.astimezone(timezone.get_default_timezone())
+    return _render_time(exact, exact.strftime("%d %b %Y").lstrip("0"))
 
 
-def _time(exact: datetime, words: str) -> SafeString:
+def _render_time(exact: datetime, label: str) -> SafeString:
     """Nothing here comes from users, so nothing is escaped."""
     stamp = exact.isoformat(timespec="seconds")
-    return SafeString(f'<time datetime="{stamp}" title="{exact:%d %b %Y, %H:%M:%S %Z}">{words}</time>')
+    return SafeString(f'<time datetime="{stamp}" title="{exact:%d %b %Y, %H:%M:%S %Z}">{label}</time>')
 
 
-def _relative(age: timedelta, moment: datetime) -> str:
-    ahead, left = age < timedelta(0), abs(age).total_seconds()
-    if left < 45:
-        return "in a moment" if ahead else "just now"
-    if left > 60 * 86_400:
-        return moment.strftime("%d %b %Y").lstrip("0")
-    length, unit = next(each for each in _UNITS if left >= each[0])
-    count = round(left / length)
-    words = f"{count} {unit}" if count == 1 else f"{count} {unit}s"
-    return f"in {words}" if ahead else f"{words} ago"
+def _format_relative(age: timedelta, at: datetime) -> str:
+    is_future, seconds = age < timedelta(0), abs(age).total_seconds()
+    if seconds < 45:
+        return "in a moment" if is_future else "just now"
+    if seconds > 60 * 86_400:
+        return at.strftime("%d %b %Y").lstrip("0")
+    length, unit = next(pair for pair in _UNITS if seconds >= pair[0])
+    count = round(seconds / length)
+    amount = f"{count} {unit}" if count == 1 else f"{count} {unit}s"
+    return f"in {amount}" if is_future else f"{amount} ago"
 
 
 @register.filter
 def code(text: str | None, language: str = "json") -> SafeString:
     """Show source text with syntax highlighting."""
-    return highlight.coloured(text or "", language)
+    return highlight.highlight_code(text or "", language)
 
 
 @register.filter
-def stated(value: Any, unit: str = "") -> str | SafeString:
+def or_not_stated(value: Any, unit: str = "") -> str | SafeString:
     """Show a value of the record with its unit, or the placeholder for a missing value."""
     if value is None or value == "" or value == ():
         return NOT_STATED
     if isinstance(value, bool):
         return "Yes" if value else "No"
     if isinstance(value, tuple):
-        return ", ".join(str(each) for each in value)
+        return ", ".join(str(element) for element in value)
     text = f"{value:,}" if isinstance(value, int) else str(value)
     return f"{text}\N{NO-BREAK SPACE}{unit}" if unit else text
 
@@ -269,15 +272,15 @@ def stated(value: Any, unit: str = "") -> str | SafeString:
 @register.filter
 def sides(parties: Iterable[IndexedParty]) -> dict[str, str]:
     """Return the names of the systems by role."""
-    named: dict[str, list[str]] = {}
+    systems_by_role: dict[str, list[str]] = {}
     for party in parties:
         if party.role and party.system_slug:
-            named.setdefault(party.role, []).append(party.system_slug)
-    return {role: ", ".join(dict.fromkeys(systems)) for role, systems in named.items()}
+            systems_by_role.setdefault(party.role, []).append(party.system_slug)
+    return {role: ", ".join(dict.fromkeys(systems)) for role, systems in systems_by_role.items()}
 
 
 @register.filter
-def turned(order: str, column: str) -> str:
+def toggle_order(order: str, column: str) -> str:
     """Return the order that a click on the header of `column` selects. A second click reverses the order."""
     return f"-{column}" if order == column else column
 
@@ -285,20 +288,20 @@ def turned(order: str, column: str) -> str:
 @register.filter
 def anchor(path: str) -> str:
     """Return the anchor in the document for a pointer."""
-    return outline.anchor_of(path)
+    return outline.find_anchor(path)
 
 
 @register.filter
-def differing(policy: Policy) -> list[policy_differences.Setting]:
+def differing_settings(policy: Policy) -> list[policy_differences.Setting]:
     """Return the settings for which at least one environment has its own value."""
-    return policy_differences.settings(policy)
+    return policy_differences.list_settings(policy)
 
 
 @register.filter
 def of_kind(scenarios: Iterable[Scenario], kind: str) -> list[tuple[int, Scenario]]:
     """Return the scenarios of one kind, each with its position among all scenarios."""
-    wanted = {kind, None} if kind == "error" else {kind}
-    return [(place, each) for place, each in enumerate(scenarios, start=1) if each.kind in wanted]
+    kinds = {kind, None} if kind == "error" else {kind}
+    return [(position, scenario) for position, scenario in enumerate(scenarios, start=1) if scenario.kind in kinds]
 
 
 @register.filter
@@ -327,25 +330,25 @@ def severity_name(value: str) -> str:
 @register.simple_tag
 def severity(value: str) -> SafeString:
     """Show the severity of a finding with a shape, a word and a color."""
-    colour = {"error": "is-bad", "warning": "is-warn"}.get(value, "is-note")
-    return format_html('<span class="badge {}">{}{}</span>', colour, icons.icon(value), severity_name(value))
+    color = {"error": "is-bad", "warning": "is-warn"}.get(value, "is-note")
+    return format_html('<span class="badge {}">{}{}</span>', color, icons.render_icon(value), severity_name(value))
 
 
 @register.simple_tag
 def verdict(value: str) -> SafeString:
     """Show whether something gets better or worse, with a shape, a word and a color."""
-    colour, shape = {"better": ("is-good", "done"), "worse": ("is-warn", "triangle")}.get(value, ("is-even", "outline"))
-    return format_html('<span class="badge {}">{}{}</span>', colour, icons.icon(shape), value)
+    color, shape = {"better": ("is-good", "done"), "worse": ("is-warn", "triangle")}.get(value, ("is-even", "outline"))
+    return format_html('<span class="badge {}">{}{}</span>', color, icons.render_icon(shape), value)
 
 
 @register.filter
-def says_nothing(part: base.Part) -> bool:
+def is_blank(part: base.Part) -> bool:
     """Whether a part of the record has no values."""
-    return not part.model_fields_set or part == _empty(type(part))
+    return not part.model_fields_set or part == _build_empty(type(part))
 
 
 @functools.cache
-def _empty(kind: type[base.Part]) -> base.Part:
+def _build_empty(kind: type[base.Part]) -> base.Part:
     return kind()
 
 
@@ -356,21 +359,23 @@ def part_names(classes: str) -> str:
 
 
 @register.filter
-def of(mapping: Mapping[Any, Any] | None, key: Any) -> Any:
+def lookup(mapping: Mapping[Any, Any] | None, key: Any) -> Any:
     """Look up a key that the template has in a variable. Returns an empty string if it is missing."""
     return mapping.get(key, "") if mapping else ""
 
 
 @register.simple_tag
-def differs(declaration: Declaration, field: str, shown: Any, *, topic: str = "") -> SafeString:
+def differs(declaration: Declaration, field: str, value: Any, *, topic: str = "") -> SafeString:
     """Show what one record says about a topic, marked if other records say something else."""
-    said: Any = stated(shown)
+    text: Any = or_not_stated(value)
     if topic:
-        said = format_html('<a href="{}">{}</a>', reverse("topic", args=[topic]), topic)
+        text = format_html('<a href="{}">{}</a>', reverse("topic", args=[topic]), topic)
     if field not in declaration.differing:
-        return format_html("{}", said)
+        return format_html("{}", text)
     return format_html(
-        '<mark class="differs">{}{}<span class="visually-hidden"> differs</span></mark>', icons.icon("warning"), said
+        '<mark class="differs">{}{}<span class="visually-hidden"> differs</span></mark>',
+        icons.render_icon("warning"),
+        text,
     )
 
 
@@ -383,4 +388,4 @@ def release_actor(release: Any) -> str:
 @register.filter
 def indent_json(text: str) -> SafeString:
     """Indent JSON without colouring it, which in a large record would add tens of thousands of elements."""
-    return highlight.coloured(text, "json", max_length=0)
+    return highlight.highlight_code(text, "json", max_length=0)

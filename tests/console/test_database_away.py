@@ -31,6 +31,6 @@ def test_what_else_breaks_is_a_500(db, monkeypatch):
         with connection.cursor() as cursor:
             cursor.execute("SELECT pg_sleep('x')")
 
-    monkeypatch.setattr("console.accounts.session.next_page", breaks)
+    monkeypatch.setattr("console.accounts.session.get_next_page", breaks)
     answer = Client(raise_request_exception=False).get("/sign-in/")
     assert (answer.status_code, "Retry-After" in answer) == (500, False)

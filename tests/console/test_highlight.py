@@ -6,7 +6,7 @@ import pytest
 from hypothesis import example, given
 from hypothesis import strategies as st
 
-from console.highlight import coloured
+from console.highlight import highlight_code
 
 VALUES = st.recursive(
     st.none() | st.booleans() | st.integers() | st.floats(allow_nan=False, allow_infinity=False) | st.text(),
@@ -18,12 +18,12 @@ VALUES = st.recursive(
 @given(VALUES)
 @example({'$:%s"': ["<b>true</b>", "\\", -1e-20, 1e30, False, None], "": {"100%": '": 1'}})
 def test_json_is_marked_like_any_other_source(value):
-    marked = coloured(json.dumps(value), "json")
+    marked = highlight_code(json.dumps(value), "json")
     shown = html.unescape(re.sub("<[^>]*>", "", marked))
     assert json.loads(shown) == value
-    assert marked == coloured(shown, "proto")
+    assert marked == highlight_code(shown, "proto")
 
 
 @pytest.mark.parametrize("text", ["[" * 5_000 + "]" * 5_000, r'"\ud800"', "{1: NaN}", "9" * 5_000], ids=range(4))
 def test_what_cannot_be_formatted_is_shown_as_written(text):
-    assert re.sub("<[^>]*>", "", coloured(text, "json")) == text
+    assert re.sub("<[^>]*>", "", highlight_code(text, "json")) == text

@@ -40,13 +40,13 @@ def pages(client: Client, words: str) -> list[str]:
     ],
 )
 def test_each_page_belongs_to_a_place(path: str, place: str | None) -> None:
-    found = navigation.place_of(path)
+    found = navigation.find_entry(path)
     assert (found and found.label) == place
 
 
 def test_the_page_one_is_on_is_marked_among_its_neighbours(approved: Integration, ann: Person) -> None:
     client = of(ann)
-    for page in (each for place in navigation.PLACES for each in place.pages):
+    for page in (each for place in navigation.ENTRIES for each in place.pages):
         answer = client.get(page.url, follow=True)
         assert answer.status_code == 200
         marked = markup(answer).split('aria-label="Related pages"')[1].split("</nav>")[0]

@@ -49,12 +49,12 @@ def test_durations_are_words_with_the_original_on_hover() -> None:
     ],
 )
 def test_values_have_their_units(value: object, unit: str, text: str) -> None:
-    assert shown.stated(value, unit) == text
+    assert shown.or_not_stated(value, unit) == text
 
 
 @pytest.mark.parametrize("value", [None, "", ()])
 def test_holes_are_named(value: object) -> None:
-    assert "Not stated" in shown.stated(value)
+    assert "Not stated" in shown.or_not_stated(value)
 
 
 HOSTILE = '<img src=x onerror="alert(1)">'
@@ -63,11 +63,11 @@ HOSTILE = '<img src=x onerror="alert(1)">'
 @pytest.mark.parametrize("language", ["json", "proto"])
 @pytest.mark.parametrize("text", [HOSTILE, f'{{"{HOSTILE}": 1}}', f'"{HOSTILE}', f"// {HOSTILE}", "[" * 50_000])
 def test_coloured_source_is_escaped(text: str, language: str) -> None:
-    assert "<img" not in highlight.coloured(text, language)
+    assert "<img" not in highlight.highlight_code(text, language)
 
 
 def test_json_is_laid_out_and_coloured() -> None:
-    assert highlight.coloured('{"a":[1,true,"b"]}', "json") == (
+    assert highlight.highlight_code('{"a":[1,true,"b"]}', "json") == (
         '{\n  <span class="k">"a"</span>: [\n    <span class="n">1</span>,\n'
         '    <span class="w">true</span>,\n'
         '    <span class="s">"b"</span>\n  ]\n}'
@@ -102,7 +102,7 @@ def test_numbers_are_marked_with_units() -> None:
 
 def test_settings_are_read_in_the_order_of_the_document() -> None:
     body = {"contracts": {"api": {"timeouts": {"total_ms": 7500, "connect_ms": 500}, "protocol": "rest"}}}
-    assert settings_table.groups(body) == [
+    assert settings_table.build_groups(body) == [
         settings_table.Group("api", (settings_table.Value("Protocol", "protocol", "REST/HTTPS"),)),
         settings_table.Group(
             "api: timeouts",

@@ -6,7 +6,7 @@ import pytest
 from django.template.loader import render_to_string
 from django.test import Client
 
-from console.templating import shown
+from console.templating import reveal_invisible
 from registry.errors import Invalid
 from registry.models import Integration, Person, Revision
 from registry.services.authoring import integrations
@@ -29,7 +29,7 @@ def test_pages_show_what_older_records_and_names_hide(client: Client, draft: Rev
 
 def test_a_field_holds_the_text_as_it_is() -> None:
     html = f'<p title="{TURNED}">{TURNED}</p><textarea name="a">{TURNED}</textarea><input value="{TURNED}">'
-    assert shown(html) == (
+    assert reveal_invisible(html) == (
         f'<p title="{SEEN}">{SEEN}</p><textarea name="a">{TURNED}</textarea><input value="{TURNED}">'
     )
 

@@ -399,11 +399,11 @@ def test_two_who_save_at_once_lose_nothing_they_were_not_asked_about(
     fields = ("purpose", "purpose" if together else "impact_if_down")
     for turn in range(ROUNDS):
         draft = Revision.objects.select_related("integration").get(integration=integration)
-        base = saving.Base.of(draft, "overview")
+        base = saving.Base.from_draft(draft, "overview")
         one, other = (types(draft, base, name, f"{by} {turn}", by) for name, by in zip(fields, (ann, zoe), strict=True))
         outcomes = race(one, other, late_seconds=(turn % 5 - 2) / 500)
         overview = Revision.objects.get(pk=draft.pk).document["overview"]
-        asked = [each for each in outcomes if isinstance(each, saving.Clash)]
+        asked = [each for each in outcomes if isinstance(each, saving.EditConflict)]
         assert len(asked) == together, outcomes
         for by, name in zip((ann, zoe), fields, strict=True):
             words = f"{by} {turn}"
@@ -418,8 +418,8 @@ def types(draft: Revision, base: saving.Base, name: str, words: str, by: Person)
 
     def act() -> object:
         try:
-            return saving.save(saving.Work(draft, "overview", base, document, by))
-        except saving.Clash as clash:
+            return saving.save(saving.SaveRequest(draft, "overview", base, document, by))
+        except saving.EditConflict as clash:
             return clash
 
     return act

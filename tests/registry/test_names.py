@@ -4,7 +4,7 @@ import unicodedata
 
 import pytest
 
-from console.authoring.import_preview import suggested
+from console.authoring.import_preview import suggest_slug
 from registry import names
 from registry.importers import read
 from registry.importers.fitting import to_kebab_case, to_slug
@@ -26,14 +26,14 @@ from registry.importers.fitting import to_kebab_case, to_slug
     ],
 )
 def test_a_name_is_spelled_in_plain_letters_or_not_at_all(title: str, name: str) -> None:
-    assert names.slugify(title) == suggested(title) == name
+    assert names.slugify(title) == suggest_slug(title) == name
     assert names.slugify(unicodedata.normalize("NFD", title)) == name
 
 
 def test_files_and_forms_spell_alike() -> None:
     for title in ("Füllstände Köln", "Große Straße", "Заказы и платежи"):
         for form in ("NFC", "NFD"):
-            assert to_slug(unicodedata.normalize(form, title)) == suggested(title)
+            assert to_slug(unicodedata.normalize(form, title)) == suggest_slug(title)
     assert (
         to_kebab_case("préparerTournée")
         == to_kebab_case(unicodedata.normalize("NFD", "préparerTournée"))

@@ -264,7 +264,7 @@ def test_each_sees_who_else_is_in_the_draft_and_where(
 def test_whoever_left_is_forgotten(draft: Revision, ann: Person, ben: Person, monkeypatch: pytest.MonkeyPatch) -> None:
     presence.arrive(draft, "overview", ben)
     assert presence.arrive(draft, "sla", ann) == [presence.Visitor("Ben Osei", "overview")]
-    monkeypatch.setattr(presence, "GONE_AFTER_SECONDS", -1)
+    monkeypatch.setattr(presence, "EXPIRY_SECONDS", -1)
     assert presence.arrive(draft, "sla", ann) == []
 
 

@@ -262,11 +262,11 @@ def test_every_field_has_a_sentence_of_help_and_an_example() -> None:
 
 def every_spec() -> Iterator[fields.Spec]:
     """Yield the field of each control, by section."""
-    left = [fields.section_spec(section) for section in SECTIONS]
+    left = [fields.get_section_spec(section) for section in SECTIONS]
     while left:
         spec = left.pop()
         if spec.kind in ("group", "items"):
-            left += fields.specs(spec.inner)
+            left += fields.get_specs(spec.inner)
         else:
             yield spec
 

@@ -52,16 +52,16 @@ def _accepts(annotation: Any, each: Any) -> bool:
 
 def part(spec: fields.Spec) -> st.SearchStrategy[dict[str, Any]]:
     annotations = {name: info.annotation for name, info in spec.inner.model_fields.items()}
-    each = {inner.name: value(inner, annotations[inner.name]) for inner in fields.specs(spec.inner)}
+    each = {inner.name: value(inner, annotations[inner.name]) for inner in fields.get_specs(spec.inner)}
     return st.fixed_dictionaries({}, optional=each)
 
 
 @cache
 def sections(section: str) -> st.SearchStrategy[Any]:
     """Generate the part, or tuple of parts, of a section."""
-    spec = fields.section_spec(section)
+    spec = fields.get_section_spec(section)
     plain = value(spec, None)
-    return plain.map(lambda data: documents.parse_section(section, fields.without_blank_items(data)))
+    return plain.map(lambda data: documents.parse_section(section, fields.drop_blank_items(data)))
 
 
 def posted(form: fields.Field) -> dict[str, str]:
@@ -73,10 +73,10 @@ def posted(form: fields.Field) -> dict[str, str]:
 @given(data=st.data())
 def test_a_section_survives_its_form_unchanged(section: str, data: st.DataObject) -> None:
     part = data.draw(sections(section))
-    text = fields.as_text(section, part)
-    form = fields.form(section, text, fields.read(section, text))
-    again = fields.read(section, fields.posted_text(section, posted(form)))
-    assert again == fields.Reading(part)
+    text = fields.section_to_text(section, part)
+    form = fields.build_form(section, text, fields.parse_text(section, text))
+    again = fields.parse_text(section, fields.read_posted_text(section, posted(form)))
+    assert again == fields.ParsedSection(part)
 
 
 JUNK = st.text(max_size=30) | st.sampled_from(["\x00", "9" * 5_000, "-1", "1,5", "yes", "null", "[]", "💥", "\ud800"])
@@ -85,11 +85,11 @@ JUNK = st.text(max_size=30) | st.sampled_from(["\x00", "9" * 5_000, "-1", "1,5",
 @pytest.mark.parametrize("section", SECTIONS)
 @given(data=st.data())
 def test_whatever_is_typed_stands_in_its_control_again(section: str, data: st.DataObject) -> None:
-    whole = fields.as_text(section, data.draw(sections(section)))
-    names = sorted(posted(fields.form(section, whole, fields.read(section, whole))))
+    whole = fields.section_to_text(section, data.draw(sections(section)))
+    names = sorted(posted(fields.build_form(section, whole, fields.parse_text(section, whole))))
     typed = {name: data.draw(JUNK) for name in names}
-    text = fields.posted_text(section, typed)
-    assert posted(fields.form(section, text, fields.read(section, text))) == typed
+    text = fields.read_posted_text(section, typed)
+    assert posted(fields.build_form(section, text, fields.parse_text(section, text))) == typed
 
 
 @given(
@@ -100,8 +100,8 @@ def test_whatever_is_typed_stands_in_its_control_again(section: str, data: st.Da
 )
 def test_names_that_belong_to_no_field_are_left_aside(post: dict[str, str]) -> None:
     for section in ("contracts", "overview"):
-        text = fields.posted_text(section, post)
-        fields.form(section, text, fields.read(section, text))
+        text = fields.read_posted_text(section, post)
+        fields.build_form(section, text, fields.parse_text(section, text))
 
 
 @pytest.mark.parametrize(
@@ -123,9 +123,9 @@ def test_names_that_belong_to_no_field_are_left_aside(post: dict[str, str]) -> N
     ],
 )
 def test_a_value_that_cannot_be_kept_is_named_beside_its_control(name: str, typed: str, message: str, fix: str) -> None:
-    text = fields.posted_text("contracts", {"contracts.0.name": "api", f"contracts.0.policy.retry.{name}": typed})
-    reading = fields.read("contracts", text)
-    form = fields.form("contracts", text, reading)
+    text = fields.read_posted_text("contracts", {"contracts.0.name": "api", f"contracts.0.policy.retry.{name}": typed})
+    reading = fields.parse_text("contracts", text)
+    form = fields.build_form("contracts", text, reading)
     at_fault = [each for each in fields.walk(form) if each.problem]
     assert [(each.name, each.problem.message, each.problem.fix) for each in at_fault if each.problem] == [
         (f"contracts.0.policy.retry.{name}", message, fix)
@@ -143,8 +143,8 @@ def test_a_finding_stands_beside_its_field_or_the_nearest_part_it_lies_in() -> N
         "contracts[api].policy.x[3]",
     ]
     findings = [Finding("t", Severity.HINT, path, "", "") for path in paths]
-    text = fields.as_text("contracts", section)
-    form = fields.form("contracts", text, fields.read("contracts", text), findings)
+    text = fields.section_to_text("contracts", section)
+    form = fields.build_form("contracts", text, fields.parse_text("contracts", text), findings)
     assert {each.name: [f.path for f in each.findings] for each in fields.walk(form) if each.findings} == {
         "contracts": [paths[0]],
         "contracts.0": [paths[1]],
@@ -154,9 +154,9 @@ def test_a_finding_stands_beside_its_field_or_the_nearest_part_it_lies_in() -> N
 
 
 def test_a_value_that_cannot_be_kept_is_not_called_missing_too() -> None:
-    text = fields.posted_text("sla", {"sla.rto": "soon"})
-    form = fields.form(
-        "sla", text, fields.read("sla", text), [Finding("rto-missing", Severity.ERROR, "sla.rto", "", "")]
+    text = fields.read_posted_text("sla", {"sla.rto": "soon"})
+    form = fields.build_form(
+        "sla", text, fields.parse_text("sla", text), [Finding("rto-missing", Severity.ERROR, "sla.rto", "", "")]
     )
     assert [(each.name, each.findings) for each in fields.walk(form) if each.problem] == [("sla.rto", ())]
 
@@ -181,19 +181,19 @@ def test_a_value_that_cannot_be_kept_is_not_called_missing_too() -> None:
 )
 def test_a_quantity_may_be_typed_with_its_unit(name: str, typed: str, kept: Any) -> None:
     section, field = name.split(".")
-    reading = fields.read(section, fields.posted_text(section, {name: typed}))
+    reading = fields.parse_text(section, fields.read_posted_text(section, {name: typed}))
     assert (getattr(reading.value, field), reading.problems) == (kept, ())
 
 
 @pytest.mark.parametrize("typed", ["shop, pricing", "shop; pricing", "shop\r\npricing\n", "shop,\npricing"])
 def test_names_may_stand_on_lines_or_between_commas(typed: str) -> None:
-    [topic] = fields.read("topics", fields.posted_text("topics", {"topics.0.consumer_groups": typed})).value
+    [topic] = fields.parse_text("topics", fields.read_posted_text("topics", {"topics.0.consumer_groups": typed})).value
     assert topic.consumer_groups == ("shop", "pricing")
 
 
 def test_a_name_with_a_comma_in_it_survives_its_form() -> None:
     topics = documents.parse({"topics": [{"consumer_groups": ["a, b", "c;d", "e\\,f", "g\\"]}]}).topics
-    assert fields.read("topics", fields.as_text("topics", topics)).value == topics
+    assert fields.parse_text("topics", fields.section_to_text("topics", topics)).value == topics
 
 
 @pytest.mark.parametrize(
@@ -208,7 +208,7 @@ def test_a_name_with_a_comma_in_it_survives_its_form() -> None:
 )
 def test_a_quantity_that_can_mean_two_is_refused_with_both(name: str, typed: str, readings: tuple[str, str]) -> None:
     section = name.partition(".")[0]
-    [problem] = fields.read(section, fields.posted_text(section, {name: typed})).problems
+    [problem] = fields.parse_text(section, fields.read_posted_text(section, {name: typed})).problems
     assert all(each in f"{problem.message} {problem.fix}" for each in readings)
 
 
@@ -229,17 +229,17 @@ def names_of(text: fields.Text) -> list[str]:
     ],
 )
 def test_items_are_added_copied_moved_and_deleted(command: str, names: list[str], focus: str) -> None:
-    text = fields.as_text("parties", documents.parse({"parties": [{"system": each} for each in "abc"]}).parties)
-    acted = fields.act("parties", text, command)
+    text = fields.section_to_text("parties", documents.parse({"parties": [{"system": each} for each in "abc"]}).parties)
+    acted = fields.apply_action("parties", text, command)
     assert acted is not None
     assert (names_of(text), acted.focus) == (names, focus)
 
 
 def test_a_deleted_item_comes_back_in_its_place() -> None:
-    text = fields.as_text("parties", documents.parse({"parties": [{"system": each} for each in "abc"]}).parties)
-    gone = fields.act("parties", text, "delete:parties.1")
+    text = fields.section_to_text("parties", documents.parse({"parties": [{"system": each} for each in "abc"]}).parties)
+    gone = fields.apply_action("parties", text, "delete:parties.1")
     assert gone is not None
-    fields.act("parties", text, f"restore:{gone.list_name}", item=gone.item, index=gone.index)
+    fields.apply_action("parties", text, f"restore:{gone.list_name}", item=gone.item, index=gone.index)
     assert names_of(text) == ["a", "b", "c"]
 
 
@@ -259,25 +259,25 @@ def test_a_deleted_item_comes_back_in_its_place() -> None:
     ],
 )
 def test_an_act_on_nothing_changes_nothing(command: str) -> None:
-    text = fields.as_text("parties", documents.parse({"parties": [{"system": "a"}]}).parties)
-    assert fields.act("parties", text, command) is None
+    text = fields.section_to_text("parties", documents.parse({"parties": [{"system": "a"}]}).parties)
+    assert fields.apply_action("parties", text, command) is None
     assert names_of(text) == ["a"]
 
 
 def test_a_copy_shares_nothing_with_its_original() -> None:
-    text = fields.as_text(
+    text = fields.section_to_text(
         "contracts", documents.parse({"contracts": [{"name": "a", "errors": [{"status": "429"}]}]}).contracts
     )
-    fields.act("contracts", text, "duplicate:contracts.0")
-    fields.act("contracts", text, "delete:contracts.1.errors.0")
-    kept = documents.dump(fields.read("contracts", text).value)
+    fields.apply_action("contracts", text, "duplicate:contracts.0")
+    fields.apply_action("contracts", text, "delete:contracts.1.errors.0")
+    kept = documents.dump(fields.parse_text("contracts", text).value)
     assert kept == [{"name": "a", "errors": [{"status": "429"}]}, {}]
 
 
 @pytest.mark.large_input
 def test_thousands_of_mistyped_values_are_read_at_once() -> None:
     post = {f"contracts.{i}.errors.{k}.action": "nope" for i in range(10) for k in range(150)}
-    reading = fields.read("contracts", fields.posted_text("contracts", post))
+    reading = fields.parse_text("contracts", fields.read_posted_text("contracts", post))
     assert len(reading.problems) == 1_500
     # If problems were read in batches of a hundred, this would take ten times as long.
     with pytest.raises(InvalidRecord) as refused:
@@ -294,11 +294,11 @@ def topics(*rows: dict[str, Any]) -> Any:
 
 def test_what_others_saved_is_brought_in_beside_what_is_typed() -> None:
     mine = topics({"name": "a", "broker": "one"}, {"name": "b"})
-    text: Any = fields.as_text("topics", mine)
+    text: Any = fields.section_to_text("topics", mine)
     text[0]["broker"] = " one  "
     text.append({**text[1], "name": ""})
     merged = topics({"name": "a", "broker": "one", "key": "k"}, {"name": "b"})
-    brought = fields.bring("topics", text, mine, merged)
+    brought = fields.merge_into_text("topics", text, mine, merged)
     assert (brought.names, brought.lists, brought.now("topics.0.key")) == (("topics.0.key",), (), "topics.0.key")
     assert [(each["name"], each["broker"], each["key"]) for each in brought.text] == [  # type: ignore[index, call-overload]
         ("a", " one  ", "k"),
@@ -310,7 +310,7 @@ def test_what_others_saved_is_brought_in_beside_what_is_typed() -> None:
 def test_rows_that_others_added_moved_or_deleted_leave_the_focus_in_its_row() -> None:
     mine = topics({"name": "a"}, {"name": "b"}, {"name": "c"})
     merged = topics({"name": "new", "key": "k"}, {"name": "c"}, {"name": "a"})
-    brought = fields.bring("topics", fields.as_text("topics", mine), mine, merged)
+    brought = fields.merge_into_text("topics", fields.section_to_text("topics", mine), mine, merged)
     assert brought.lists == ("topics",)
     assert brought.names == ("topics.0.name", "topics.0.key")
     assert [brought.now(f"topics.{row}.key") for row in range(3)] == ["topics.2.key", "", "topics.1.key"]
@@ -321,10 +321,10 @@ def test_a_form_into_which_everything_was_brought_says_what_was_merged(
     mine: DesignRecord, merged: DesignRecord, section: str
 ) -> None:
     has, becomes = (value_without_blanks(each, section) for each in (mine, merged))
-    brought = fields.bring(section, fields.as_text(section, has), has, becomes)
-    assert brought.text == fields.as_text(section, becomes)
+    brought = fields.merge_into_text(section, fields.section_to_text(section, has), has, becomes)
+    assert brought.text == fields.section_to_text(section, becomes)
 
 
 def value_without_blanks(record: DesignRecord, section: str) -> Any:
-    document = fields.without_blank_items({section: documents.dump(getattr(record, section))})
+    document = fields.drop_blank_items({section: documents.dump(getattr(record, section))})
     return getattr(documents.parse(document), section)

@@ -107,10 +107,10 @@ def test_a_review_from_before_there_were_others_is_shown(
 
 
 def test_every_rule_is_explained_part_by_part_in_one_group() -> None:
-    listed = [each.rule.code for group in rule_guides.groups().values() for each in group]
+    listed = [each.rule.code for group in rule_guides.group_guides().values() for each in group]
     assert sorted(listed) == sorted(RULES)
     for code in RULES:
-        guide = rule_guides.guide(code)
+        guide = rule_guides.get_guide(code)
         assert guide.why
         assert guide.fix
         assert guide.examples or guide.asked

@@ -25,10 +25,10 @@ def monitoring() -> Any:
             ]
         }
     }
-    return fields.as_text("monitoring", documents.parse(document).monitoring)
+    return fields.section_to_text("monitoring", documents.parse(document).monitoring)
 
 
-def paste(text: Any, name: str, pasted: str) -> fields.Acted:
+def paste(text: Any, name: str, pasted: str) -> fields.ActionResult:
     done = fields.paste("monitoring", text, name, pasted)
     assert done is not None
     return done
@@ -68,10 +68,10 @@ def test_what_is_none_of_the_choices_is_said_and_leaves_the_cell_as_it_was() -> 
 
 def pasted_into(section: str, document: Any, name: str, table: str) -> tuple[Any, str]:
     """Paste a table whose cells are separated by |. Return the section and the message."""
-    text: Any = fields.as_text(section, getattr(documents.parse({section: document}), section))
+    text: Any = fields.section_to_text(section, getattr(documents.parse({section: document}), section))
     done = fields.paste(section, text, name, table.replace("|", "\t"))
     assert done is not None
-    return documents.dump(fields.read(section, text).value), done.message
+    return documents.dump(fields.parse_text(section, text).value), done.message
 
 
 METRICS = {"metrics": [{"name": "lag", "severity": "low"}, {"name": "errors", "threshold": "9"}]}
@@ -129,11 +129,13 @@ def test_the_templates_words_are_choices_in_a_table_too() -> None:
     ],
 )
 def test_a_heading_is_found_below_a_title_and_between_other_signs(table: str) -> None:
-    text: Any = fields.as_text("monitoring", documents.parse({}).monitoring)
+    text: Any = fields.section_to_text("monitoring", documents.parse({}).monitoring)
     pasted = re.sub(r"(?<!\\)\|", "\t", table).replace("\\|", "|")
     done = fields.paste("monitoring", text, "monitoring.metrics", pasted)
     assert done is not None
-    assert documents.dump(fields.read("monitoring", text).value) == {"metrics": [{"name": "lag", "type": "gauge"}]}
+    assert documents.dump(fields.parse_text("monitoring", text).value) == {
+        "metrics": [{"name": "lag", "type": "gauge"}]
+    }
     assert ("Report of May" in done.message) is table.startswith("Report")
 
 
@@ -142,7 +144,7 @@ def test_undo_puts_the_whole_list_back() -> None:
     before = rows(text)
     done = paste(text, f"{ROUTES}.0.condition", "a\tslack\nb\tslack\nc\tslack")
     assert rows(text) != before
-    fields.act("monitoring", text, f"restore:{ROUTES}", item=done.item)
+    fields.apply_action("monitoring", text, f"restore:{ROUTES}", item=done.item)
     assert rows(text) == before
 
 
@@ -161,9 +163,9 @@ def test_undo_puts_the_whole_list_back() -> None:
     ],
 )
 def test_tab_separated_text_is_read_as_spreadsheets_write_it(pasted: str, cells: list[list[str]]) -> None:
-    from console.fields.pasting import grid
+    from console.fields.pasting import split_cells
 
-    assert grid(pasted) == cells
+    assert split_cells(pasted) == cells
 
 
 @pytest.mark.parametrize(
@@ -190,7 +192,7 @@ def test_a_paste_to_nowhere_is_refused(name: str) -> None:
 
 def test_yes_and_no_and_lists_of_words_are_understood() -> None:
     document = {"contracts": [{"name": "a", "operations": [{"name": "o", "headers": [{"name": "X"}]}]}]}
-    text: Any = fields.as_text("contracts", documents.parse(document).contracts)
+    text: Any = fields.section_to_text("contracts", documents.parse(document).contracts)
     fields.paste("contracts", text, "contracts.0.operations.0.headers.0.required", "TRUE\nn\nperhaps")
     assert [each["required"] for each in text[0]["operations"][0]["headers"]] == ["yes", "no", ""]
 

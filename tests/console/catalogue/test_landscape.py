@@ -166,12 +166,12 @@ def test_teams_are_counted_once_a_minute(
 
 
 def test_a_map_is_arranged_once_for_all_who_look_at_it(told: Integration) -> None:
-    shown = maps.shown(MapFilters(), "")
-    first = maps.drawn(shown, maps.address)
-    key = f"landscape:layout:{maps._digest(build_layout_request(shown.graph))}"
+    shown = maps.build_view(MapFilters(), "")
+    first = maps.draw(shown, maps.build_url)
+    key = f"landscape:layout:{maps._hash(build_layout_request(shown.graph))}"
     kept = cache.get(key)
     cache.set(key, kept | {"size": [123.0, 45.0]})
-    assert (first.count("<a "), 'width="131" height="53"' in maps.drawn(shown, maps.address)) == (7, True)
+    assert (first.count("<a "), 'width="131" height="53"' in maps.draw(shown, maps.build_url)) == (7, True)
 
 
 def test_a_map_that_cannot_be_arranged_leaves_the_list(

@@ -6,14 +6,14 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from console.changes.alignment import Budget, Run, aligned
+from console.changes.alignment import Budget, Run, align
 
 rows = st.lists(st.sampled_from("abcde"), max_size=40)
 
 
 @given(rows, rows)
 def test_the_runs_make_up_both_rows(old: list[str], new: list[str]) -> None:
-    runs = aligned(old, new, Budget())
+    runs = align(old, new, Budget())
     assert [each for run in runs for each in run.old] == old
     assert [each for run in runs for each in run.new] == new
     assert all(run.old == run.new for run in runs if run.is_equal)
@@ -22,12 +22,12 @@ def test_the_runs_make_up_both_rows(old: list[str], new: list[str]) -> None:
 
 @given(rows)
 def test_a_row_is_one_run_with_itself(row: list[str]) -> None:
-    assert aligned(row, row, Budget()) == ([Run(True, row, row)] if row else [])
+    assert align(row, row, Budget()) == ([Run(True, row, row)] if row else [])
 
 
 def test_what_is_told_is_short() -> None:
     old, new = list("take the money once"), list("take all the money twice")
-    told = [("".join(run.old), "".join(run.new)) for run in aligned(old, new, Budget()) if not run.is_equal]
+    told = [("".join(run.old), "".join(run.new)) for run in align(old, new, Budget()) if not run.is_equal]
     assert told == [("", "all "), ("on", "twi")]
 
 
@@ -43,4 +43,4 @@ HOSTILE = {
 @pytest.mark.parametrize("what", HOSTILE)
 @pytest.mark.large_input
 def test_odd_rows_take_no_longer_than_the_budget(what: str) -> None:
-    aligned(*HOSTILE[what], Budget())
+    align(*HOSTILE[what], Budget())

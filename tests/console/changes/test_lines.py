@@ -4,7 +4,7 @@ import json
 
 from console.changes import Marker
 from console.changes.alignment import Budget
-from console.changes.lines import laid_out, stretches
+from console.changes.lines import build_hunks, format_json_pair
 from registry.diff import Change
 
 
@@ -14,23 +14,23 @@ def schema(**properties: str) -> str:
 
 def cells(before: str | None, after: str | None, *, language: str = "json", apart: bool = False) -> str:
     change = Change("events[e].data_schema", "Schema", "changed", before, after, widget="code", language=language)
-    return Marker(apart=apart).cells(change).whole
+    return Marker(side_by_side=apart).cells(change).whole
 
 
 def test_json_is_laid_out_with_the_names_of_both_in_one_order() -> None:
-    old, new = laid_out('{"b": {"y": 1, "x": 2}, "a": 1, "gone": 0}', '{"a": 1, "b": {"x": 2, "y": 1}}')
+    old, new = format_json_pair('{"b": {"y": 1, "x": 2}, "a": 1, "gone": 0}', '{"a": 1, "b": {"x": 2, "y": 1}}')
     assert list(json.loads(old)) == ["a", "b", "gone"]
     assert list(json.loads(old)["b"]) == ["x", "y"]
     assert new.splitlines()[1] == '  "a": 1,'
 
 
 def test_what_is_no_json_is_compared_as_it_is_written() -> None:
-    assert laid_out("{", '{"a":1}') == ("{", '{"a":1}')
+    assert format_json_pair("{", '{"a":1}') == ("{", '{"a":1}')
 
 
 def test_unchanged_lines_are_folded_but_for_those_around_a_change() -> None:
     old = "\n".join(str(n) for n in range(40))
-    found = stretches(old, old.replace("20", "twenty"), "proto", Budget())
+    found = build_hunks(old, old.replace("20", "twenty"), "proto", Budget())
     assert [(each.is_folded, len(each.lines)) for each in found] == [(True, 17), (False, 7), (True, 16)]
     assert [(each.old, each.new) for each in found[1].lines if not each.is_same] == [("20", "twenty")]
 

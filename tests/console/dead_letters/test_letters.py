@@ -367,4 +367,4 @@ def test_where_no_design_is_in_force_that_is_said_once(catalog: Any, ann: Person
 
 
 def test_a_page_of_oddities_stays_small() -> None:
-    assert len(visible_text.visible("\u202e" * 200_000)) < 600_000
+    assert len(visible_text.make_visible("\u202e" * 200_000)) < 600_000

@@ -48,7 +48,7 @@ def test_a_library_has_its_losses_its_file_and_how_to_take_it_in(
     page = by_ann.get(one(dialect.name))
     assert page.status_code == 200
     reading = page.context["reading"]
-    assert all(each.instead in text(page) for each in reading.grave)
+    assert all(each.instead in text(page) for each in reading.serious)
     download = by_ann.get(f"{one(dialect.name)}file/")
     assert download.content.decode() == reading.rendering.text
     ending = f'filename="orders-to-payments-production-{dialect.name}{dialect.ending}"'
