@@ -13,7 +13,7 @@ from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from ipaddress import ip_network
 
 from bench import machine, performance
-from bench.servers import servers
+from bench.servers import run_servers
 
 CHECKS, RESPONSE_MS = 1_000, 200
 
@@ -23,27 +23,27 @@ def main() -> int:
     parser.add_argument("--checks", type=int, default=CHECKS, help="checks, each of its own integration")
     parser.add_argument("--response-ms", type=int, default=RESPONSE_MS, help="how long the provider takes")
     parser.add_argument("--write", action="store_true", help="write the result to docs/reference/performance.md")
-    asked = parser.parse_args()
-    with servers():
+    options = parser.parse_args()
+    with run_servers():
         import django
 
         django.setup()
-        with ThreadingHTTPServer(("127.0.0.1", 0), provider(asked.response_ms / 1_000)) as server:
+        with ThreadingHTTPServer(("127.0.0.1", 0), make_provider(options.response_ms / 1_000)) as server:
             threading.Thread(target=server.serve_forever, daemon=True).start()
-            seconds, processor = run(asked.checks, server.server_port)
+            seconds, processor = run(options.checks, server.server_port)
             server.shutdown()
     text = (
-        f"{asked.checks:,} checks of a provider that takes {asked.response_ms} ms ran in {seconds:.0f} s on one worker,"
+        f"{options.checks:,} checks of a provider that takes {options.response_ms} ms ran in {seconds:.0f} s on one worker,"
         f" with {processor:.0f} s of processor time, the provider's included. They are due every 300 s."
     )
     print(text)
-    if asked.write:
+    if options.write:
         about = f"`python -m bench.checks --write` on {datetime.now(UTC):%d %B %Y}: {machine.describe()}."
         performance.write("bench.checks", f"## Synthetic checks\n\n{about}\n\n{text}")
     return int(seconds > 300)
 
 
-def provider(response_s: float) -> type[BaseHTTPRequestHandler]:
+def make_provider(response_s: float) -> type[BaseHTTPRequestHandler]:
     class Provider(BaseHTTPRequestHandler):
         def do_GET(self) -> None:
             time.sleep(response_s)
@@ -70,37 +70,37 @@ def run(count: int, port: int) -> tuple[float, float]:
     call_command("migrate", verbosity=0)
     settings.CHECK_NETWORKS = [ip_network("127.0.0.0/8")]
     by, now = Person.objects.create(username="bench"), timezone.now()
-    place = Environment.objects.create(slug="production", name="Production", position=1)
+    environment = Environment.objects.create(slug="production", name="Production", position=1)
     contract = {
         "name": "api",
         "protocol": "rest",
         "base_urls": [{"environment": "production", "url": f"http://127.0.0.1:{port}"}],
     }
     for number in range(count):
-        owner = Integration.objects.create(
+        integration = Integration.objects.create(
             slug=f"i-{number}", name=f"I {number}", created_at=now, updated_at=now, created_by=by
         )
-        revision = owner.revisions.create(
+        revision = integration.revisions.create(
             number=1, major=1, minor=0, state="approved", document={"contracts": [contract]}, approved_at=now,
             content_hash=f"{number:064x}", created_by=by, created_at=now, updated_at=now,
         )  # fmt: skip
-        Integration.objects.filter(pk=owner.pk).update(current=revision, in_force=revision)
+        Integration.objects.filter(pk=integration.pk).update(current=revision, in_force=revision)
         SyntheticCheck.objects.create(
-            integration=owner,
-            environment=place,
+            integration=integration,
+            environment=environment,
             contract="api",
             path="/health",
             started_by=by,
             started_at=now,
             due_at=now,
         )
-    began, before = time.monotonic(), resource.getrusage(resource.RUSAGE_SELF)
-    done = 0
-    while done < count:
-        done += synthetic_runs.run_due()
+    started, before = time.monotonic(), resource.getrusage(resource.RUSAGE_SELF)
+    completed = 0
+    while completed < count:
+        completed += synthetic_runs.run_due()
     after = resource.getrusage(resource.RUSAGE_SELF)
     assert not SyntheticCheck.objects.exclude(outcome="passed").exists()
-    return time.monotonic() - began, after.ru_utime + after.ru_stime - before.ru_utime - before.ru_stime
+    return time.monotonic() - started, after.ru_utime + after.ru_stime - before.ru_utime - before.ru_stime
 
 
 if __name__ == "__main__":

@@ -41,7 +41,7 @@ print(json.dumps(headers | {"browser": {"Cookie": "registry_session=" + client.s
 Headers = dict[str, str]
 
 
-class Unexpected(Exception):
+class UnexpectedResponse(Exception):
     """A request was not answered with success."""
 
 
@@ -52,14 +52,14 @@ class Deployment:
     environment: dict[str, str]
     stack: ExitStack
 
-    def run(self, *arguments: str, code: Path = PROJECT, **more: str) -> str:
+    def run(self, *arguments: str, code: Path = PROJECT, **extra_env: str) -> str:
         """Run Python as the owner of the tables, and return its output."""
         owner = self.environment | {"DATABASE_URL": self.postgres.url, "APP_DATABASE_URL": self.postgres.app_url}
-        return subprocess.check_output([sys.executable, *arguments], cwd=code, env=owner | more, text=True)
+        return subprocess.check_output([sys.executable, *arguments], cwd=code, env=owner | extra_env, text=True)
 
-    def start(self, *module: str, code: Path = PROJECT, **more: str) -> Process:
+    def start(self, *module: str, code: Path = PROJECT, **extra_env: str) -> Process:
         command, log = [sys.executable, "-m", *module], self.home / "registry.log"
-        process = spawn(command, log=log, dies_by=signal.SIGTERM, env=self.environment | more, cwd=code)
+        process = spawn(command, log=log, exit_signal=signal.SIGTERM, env=self.environment | extra_env, cwd=code)
         self.stack.callback(end, process)
         return process
 
@@ -71,11 +71,11 @@ class Deployment:
 
     def errors(self) -> list[str]:
         lines = (self.home / "registry.log").read_text("utf-8").splitlines()
-        return [each for each in lines if '"level": "error"' in each or "Traceback" in each]
+        return [line for line in lines if '"level": "error"' in line or "Traceback" in line]
 
 
 @contextmanager
-def deployment() -> Iterator[Deployment]:
+def deploy() -> Iterator[Deployment]:
     with tempfile.TemporaryDirectory(prefix="registry-bench-") as folder, ExitStack() as stack:
         home = Path(folder)
         home.chmod(0o711)
@@ -104,25 +104,30 @@ def call(port: int, path: str, headers: Headers, body: Any = None) -> bytes:
         response = connection.getresponse()
         content = response.read()
     if response.status >= 300:
-        raise Unexpected(f"{path}: {response.status} {content[:300]!r}")
+        raise UnexpectedResponse(f"{path}: {response.status} {content[:300]!r}")
     return content
 
 
 def wait_for(port: int, path: str = "/healthz/ready") -> None:
     deadline = time.monotonic() + 120
     while time.monotonic() < deadline:
-        with suppress(OSError, Unexpected):
+        with suppress(OSError, UnexpectedResponse):
             call(port, path, {})
             return
         time.sleep(0.2)
     call(port, path, {})
 
 
-def report(number: int) -> dict[str, Any]:
+def build_report(number: int) -> dict[str, Any]:
     """Return the report of an instance, whose counters grow with time."""
     counters = {"calls": int(time.monotonic() * 10), "failures": 0, "retries": 0, "rejected": 0, "timeouts": 0}
-    used = {"orders-to-payments": {"release": 1, "counters": {"payments-api": counters}}}
-    return {"instance": f"bench-{number}", "sdk": "bench", "started_at": "2026-01-01T00:00:00Z", "integrations": used}
+    integrations = {"orders-to-payments": {"release": 1, "counters": {"payments-api": counters}}}
+    return {
+        "instance": f"bench-{number}",
+        "sdk": "bench",
+        "started_at": "2026-01-01T00:00:00Z",
+        "integrations": integrations,
+    }
 
 
 class Releases:

@@ -15,83 +15,86 @@ from datetime import UTC, datetime
 from pathlib import Path
 
 from bench import machine, performance
-from bench.deployment import SETTINGS, Deployment, Headers, Releases, call, deployment, end, report, wait_for
-from bench.live.followers import started
-from bench.live.reads import processor_seconds
-from server.embedded import Postgres, postgres_bin
+from bench.deployment import SETTINGS, Deployment, Headers, Releases, build_report, call, deploy, end, wait_for
+from bench.live.followers import run_process
+from bench.live.reads import read_processor_seconds
+from server.embedded import Postgres, find_postgres_bin
 from server.front.__main__ import allow_many_connections
-from server.processes import free_port
-from server.unprivileged import own_folder, unprivileged
+from server.processes import find_free_port
+from server.unprivileged import create_private_folder, wrap_unprivileged
 
 ROUNDS, IDLE_S, REQUESTS = 4, 15, 400
 
 
-def replica_of(site: Deployment) -> Postgres:
+def start_replica(site: Deployment) -> Postgres:
     replica = Postgres(site.home / "replica", site.home / "replica-run", site.home / "replica.log")
-    own_folder(replica.data)
+    create_private_folder(replica.data)
     options = ("-d", site.postgres.url, "-D", str(replica.data), "--write-recovery-conf", "--checkpoint=fast")
-    command, user = unprivileged([str(postgres_bin() / "pg_basebackup"), *options])
+    command, user = wrap_unprivileged([str(find_postgres_bin() / "pg_basebackup"), *options])
     subprocess.run(command, user=user, check=True)
     site.stack.callback(replica.stop)
     replica.start()
     return replica
 
 
-def followed(site: Deployment, urls: list[str], fronts: int, each: int, who: Headers, release: Releases) -> str:
+def measure_followers(
+    site: Deployment, urls: list[str], fronts: int, per_front: int, headers: Headers, release: Releases
+) -> str:
     """Connect the instances, make releases, and return a row of the table."""
-    head = f"HTTP/1.1\r\nHost: 127.0.0.1\r\nAuthorization: {who['Authorization']}\r\n\r\n"
+    head = f"HTTP/1.1\r\nHost: 127.0.0.1\r\nAuthorization: {headers['Authorization']}\r\n\r\n"
     requests = [f"GET {path} {head}" for path in ("/api/v1/settings/stream", SETTINGS)]
     running = {}
     with ExitStack() as stack:
         for number in range(fronts):
-            port, state, url = free_port(), f"--state={site.home / f'front-{number}'}", urls[number % len(urls)]
+            port, state, url = find_free_port(), f"--state={site.home / f'front-{number}'}", urls[number % len(urls)]
             running[port] = site.start("server", state, "front", PORT=str(port), FRONT_DATABASE_URL=url)
             stack.callback(end, running[port])
             wait_for(port, "/healthz/settings")
-        began = time.monotonic()
+        started_at = time.monotonic()
         fleets = [
-            stack.enter_context(started([str(site.home / "fleet"), str(at), str(each), *requests])) for at in running
+            stack.enter_context(run_process([str(site.home / "fleet"), str(front_port), str(per_front), *requests]))
+            for front_port in running
         ]
 
-        def lines() -> list[list[str]]:
-            found = [fleet.stdout.readline().split() for fleet in fleets if fleet.stdout]
-            if not all(found):
+        def read_lines() -> list[list[str]]:
+            rows = [fleet.stdout.readline().split() for fleet in fleets if fleet.stdout]
+            if not all(rows):
                 raise SystemExit("Instances lost their connection. See above.")
-            return found
+            return rows
 
-        def spent() -> float:
-            return sum(processor_seconds(front.pid) for front in running.values())
+        def sum_processor_seconds() -> float:
+            return sum(read_processor_seconds(front.pid) for front in running.values())
 
-        lines()
-        connected_s, before = time.monotonic() - began, spent()
+        read_lines()
+        connected_s, before = time.monotonic() - started_at, sum_processor_seconds()
         time.sleep(IDLE_S)
-        idle, before, rounds = (spent() - before) / IDLE_S, spent(), []
+        idle, before, rounds = (sum_processor_seconds() - before) / IDLE_S, sum_processor_seconds(), []
         for _ in range(ROUNDS):
-            began = time.monotonic()
+            started_at = time.monotonic()
             release()
-            rounds.append([max(map(float, times)) - began for times in zip(*lines(), strict=True)])
-        told_s, served_s = map(statistics.median, zip(*rounds, strict=True))
-        memory = max(megabytes(front.pid) for front in running.values())
+            rounds.append([max(map(float, times)) - started_at for times in zip(*read_lines(), strict=True)])
+        notified_s, served_s = map(statistics.median, zip(*rounds, strict=True))
+        memory = max(measure_megabytes(front.pid) for front in running.values())
         return (
-            f"| {fronts * each:,} | {fronts} | {connected_s:.1f} s | {told_s:.1f} s | {served_s:.1f} s"
-            f" | {(spent() - before) / ROUNDS:.1f} s | {idle:.2f} | {memory} MB |"
+            f"| {fronts * per_front:,} | {fronts} | {connected_s:.1f} s | {notified_s:.1f} s | {served_s:.1f} s"
+            f" | {(sum_processor_seconds() - before) / ROUNDS:.1f} s | {idle:.2f} | {memory} MB |"
         )
 
 
-def carried(name: str, request: Callable[[int], object], group: int) -> str:
+def measure_throughput(name: str, request: Callable[[int], object], group: int) -> str:
     with ThreadPoolExecutor(4) as pool:
         list(pool.map(request, range(20)))
-        began, before = time.monotonic(), processor_seconds(group)
+        started_at, before = time.monotonic(), read_processor_seconds(group)
         list(pool.map(request, range(REQUESTS)))
-    each_ms = (processor_seconds(group) - before) * 1_000 / REQUESTS
-    return f"| {name} | {REQUESTS / (time.monotonic() - began):.0f} | {each_ms:.0f} ms |"
+    each_ms = (read_processor_seconds(group) - before) * 1_000 / REQUESTS
+    return f"| {name} | {REQUESTS / (time.monotonic() - started_at):.0f} | {each_ms:.0f} ms |"
 
 
-def megabytes(process: int) -> int:
+def measure_megabytes(process: int) -> int:
     """Return the memory of a process and its descendants. Shared pages count in proportion."""
-    own = int(re.findall(r"Pss:\s+(\d+)", Path(f"/proc/{process}/smaps_rollup").read_text())[0]) // 1_024
+    own_megabytes = int(re.findall(r"Pss:\s+(\d+)", Path(f"/proc/{process}/smaps_rollup").read_text())[0]) // 1_024
     children = subprocess.run(["pgrep", "-P", str(process)], capture_output=True, check=False).stdout.split()
-    return own + sum(megabytes(int(each)) for each in children)
+    return own_megabytes + sum(measure_megabytes(int(child)) for child in children)
 
 
 def main() -> None:
@@ -99,22 +102,28 @@ def main() -> None:
     parser.add_argument("--fronts", type=int, nargs="+", default=[1, 4, 8])
     parser.add_argument("--each", type=int, default=12_500, help="instances per front")
     parser.add_argument("--write", action="store_true")
-    asked = parser.parse_args()
+    options = parser.parse_args()
     allow_many_connections()
-    with deployment() as site:
+    with deploy() as site:
         subprocess.run(["gcc", "-O2", "-o", site.home / "fleet", Path(__file__).with_suffix(".c")], check=True)
-        who, port = site.fill(), free_port()
+        headers, port = site.fill(), find_free_port()
         site.run("manage.py", "collectstatic", "--no-input")
         web = site.start("server.web", DATABASE_POOL_SIZE="10")
         worker, beat, _ = (site.start("server", name, PORT=str(port)) for name in ("worker", "beat", "front"))
         wait_for(port)
-        urls, release = [site.postgres.app_url, replica_of(site).app_url], Releases(port, who["ops"])
-        rows = "\n".join(followed(site, urls, count, asked.each, who["service"], release) for count in asked.fronts)
-        reports = carried(
-            "report", lambda at: call(port, "/api/v1/instances", who["service"], report(at % 20)), web.pid
+        urls, release = [site.postgres.app_url, start_replica(site).app_url], Releases(port, headers["ops"])
+        rows = "\n".join(
+            measure_followers(site, urls, count, options.each, headers["service"], release) for count in options.fronts
         )
-        pages = carried("document", lambda _: call(port, "/integrations/orders-to-payments/", who["browser"]), web.pid)
-        web_mb, worker_mb, beat_mb = (megabytes(each.pid) for each in (web, worker, beat))
+        reports = measure_throughput(
+            "report",
+            lambda index: call(port, "/api/v1/instances", headers["service"], build_report(index % 20)),
+            web.pid,
+        )
+        pages = measure_throughput(
+            "document", lambda _: call(port, "/integrations/orders-to-payments/", headers["browser"]), web.pid
+        )
+        web_mb, worker_mb, beat_mb = (measure_megabytes(process.pid) for process in (web, worker, beat))
         print(*site.errors()[:10], sep="\n")
     text = f"""## Many instances
 
@@ -139,7 +148,7 @@ One web process with the demo data, {REQUESTS} requests from four clients:
 Memory afterwards (PSS): web process {web_mb} MB, worker with four processes {worker_mb} MB, beat {beat_mb} MB.
 """
     print(text)
-    if asked.write:
+    if options.write:
         performance.write("bench.fleet", text)
 
 

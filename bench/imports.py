@@ -20,7 +20,7 @@ import django
 import yaml
 
 from bench import machine, performance
-from bench.servers import servers
+from bench.servers import run_servers
 from registry.importers import archives
 
 MAX_SECONDS, MAX_MEGABYTES = 60, 1_000
@@ -44,19 +44,19 @@ PATH = json.loads(json.dumps({"/things-NUMBER/{id}": {"get": OPERATION, "put": O
 def main() -> int:
     parser = argparse.ArgumentParser(prog="python -m bench.imports", description=__doc__)
     parser.add_argument("--write", action="store_true", help="write the result to docs/reference/performance.md")
-    asked = parser.parse_args()
+    options = parser.parse_args()
     rows, is_within_limits = ["| file | upload | preview | confirm | peak memory |", "|---|---:|---:|---:|---:|"], True
     with (
-        servers(),
+        run_servers(),
         ProcessPoolExecutor(1, multiprocessing.get_context("spawn"), django.setup, max_tasks_per_child=1) as pool,
     ):
         pool.submit(prepare).result()
-        for name, url, content in files():
+        for name, url, content in generate_files():
             seconds, megabytes = pool.submit(measure, name, url, content).result()
-            rows.append(f"| {name} | {' | '.join(f'{each:.1f} s' for each in seconds)} | {megabytes} MB |")
+            rows.append(f"| {name} | {' | '.join(f'{duration:.1f} s' for duration in seconds)} | {megabytes} MB |")
             is_within_limits &= sum(seconds) <= MAX_SECONDS and megabytes <= MAX_MEGABYTES
             print(rows[-1], flush=True)
-    if asked.write:
+    if options.write:
         about = (
             f"`python -m bench.imports --write` on {datetime.now(UTC):%d %B %Y}: {machine.describe()}.\n"
             "Processor time of the web process for each step in the console, without PostgreSQL's. The files are\n"
@@ -66,30 +66,32 @@ def main() -> int:
     return int(not is_within_limits)
 
 
-def files() -> Iterator[tuple[str, str, bytes]]:
+def generate_files() -> Iterator[tuple[str, str, bytes]]:
     new = "/integrations/new/"
-    yield "OpenAPI, 5 MB of YAML", new, as_yaml(5_000_000)
-    yield "OpenAPI, 20 MB of YAML", new, as_yaml(20_000_000)
-    paths, schemas = repeated(20_000_000, lambda value, _: json.dumps(value, separators=(",", ":"))[1:-1])
+    yield "OpenAPI, 5 MB of YAML", new, build_yaml(5_000_000)
+    yield "OpenAPI, 20 MB of YAML", new, build_yaml(20_000_000)
+    paths, schemas = repeat_to_size(20_000_000, lambda value, _: json.dumps(value, separators=(",", ":"))[1:-1])
     text = '{"openapi":"3.1.0","paths":{' + ",".join(paths) + '},"components":{"schemas":{' + ",".join(schemas) + "}}}"
     yield "OpenAPI, 20 MB of minified JSON", new, text.encode()
-    yield "OpenAPI, 4,001 files", new, as_archive(4_000)
+    yield "OpenAPI, 4,001 files", new, build_archive(4_000)
     lines = (f"System {n % 300},Service {n // 5},REST,High\n" for n in range(1_000))
     yield "CSV, 1,000 integrations", "/landscape/import/", "".join(["From,To,Protocol,Criticality\n", *lines]).encode()
 
 
-def repeated(size: int, write: Callable[[Any, int], str]) -> tuple[list[str], list[str]]:
+def repeat_to_size(size: int, write: Callable[[Any, int], str]) -> tuple[list[str], list[str]]:
     path, schema = write(PATH, 2), write(SCHEMA, 4)
     numbers = [f"{n:06}" for n in range(size // len(path + schema) + 1)]
-    return [path.replace("NUMBER", each) for each in numbers], [schema.replace("NUMBER", each) for each in numbers]
+    return [path.replace("NUMBER", number) for number in numbers], [
+        schema.replace("NUMBER", number) for number in numbers
+    ]
 
 
-def as_yaml(size: int) -> bytes:
-    paths, schemas = repeated(size, lambda value, depth: textwrap.indent(yaml.safe_dump(value), " " * depth))
+def build_yaml(size: int) -> bytes:
+    paths, schemas = repeat_to_size(size, lambda value, depth: textwrap.indent(yaml.safe_dump(value), " " * depth))
     return "".join(["openapi: 3.1.0\npaths:\n", *paths, "components:\n  schemas:\n", *schemas]).encode()
 
 
-def as_archive(count: int) -> bytes:
+def build_archive(count: int) -> bytes:
     part = yaml.safe_dump({"item": next(iter(PATH.values())), "components": {"schemas": SCHEMA}})
     paths = "".join(f"  /things-{n}/{{id}}: {{$ref: '{n}.yaml#/item'}}\n" for n in range(count))
     parts = [(f"{n}.yaml", part.replace("NUMBER", str(n)).encode()) for n in range(count)]

@@ -12,8 +12,8 @@ DETAILS = PROJECT / "bench" / "results.md"
 def write(section: str, text: str, page: Path = PAGE) -> None:
     """Replace the text between the section's markers."""
     begin, end = f"<!-- {section} -->", f"<!-- end of {section} -->"
-    held = page.read_text(encoding="utf-8") if page.exists() else "# Performance\n"
-    if begin not in held:
-        held = f"{held.rstrip()}\n\n{begin}\n{end}\n"
-    marked = f"{begin}\n{text.rstrip()}\n{end}"
-    page.write_text(re.sub(f"{begin}.*?{end}", lambda _: marked, held, flags=re.DOTALL), encoding="utf-8")
+    content = page.read_text(encoding="utf-8") if page.exists() else "# Performance\n"
+    if begin not in content:
+        content = f"{content.rstrip()}\n\n{begin}\n{end}\n"
+    block = f"{begin}\n{text.rstrip()}\n{end}"
+    page.write_text(re.sub(f"{begin}.*?{end}", lambda _: block, content, flags=re.DOTALL), encoding="utf-8")

@@ -50,16 +50,16 @@ def main() -> None:
     print(f"{platform.processor() or platform.machine()}, {os.cpu_count()} cores, Python {platform.python_version()}")
     print("  ".join(name.rjust(width) for name, width in COLUMNS.items()))
     first = 0.0
-    for each in sys.argv[1:] or SIZES:
-        size, _, density = each.partition("/")
+    for argument in sys.argv[1:] or SIZES:
+        size, _, density = argument.partition("/")
         fill(int(size), int(density or DENSITY))
-        told = measure(int(size))
-        first = first or told["ms median"]
-        told["ratio"] = told["ms median"] / first
-        print("  ".join(_shown(told[name]).rjust(width) for name, width in COLUMNS.items()), flush=True)
+        costs = measure(int(size))
+        first = first or costs["ms median"]
+        costs["ratio"] = costs["ms median"] / first
+        print("  ".join(_format_cell(costs[name]).rjust(width) for name, width in COLUMNS.items()), flush=True)
 
 
-def _shown(value: Any) -> str:
+def _format_cell(value: Any) -> str:
     return f"{value:.1f}" if isinstance(value, float) else f"{value:,}" if isinstance(value, int) else str(value)
 
 
@@ -81,8 +81,8 @@ def fill(size: int, density: int) -> None:
             cursor.execute(f'DELETE FROM "{model._meta.db_table}"')  # noqa: S608
     by = Person.objects.create_user("bench")
     rows: dict[type[Any], list[Any]] = {}
-    for key, document in enumerate(landscape(size, random.Random(size), density), start=1):  # noqa: S311
-        for row in story(key, document, by):
+    for key, document in enumerate(generate_landscape(size, random.Random(size), density), start=1):  # noqa: S311
+        for row in build_rows(key, document, by):
             rows.setdefault(type(row), []).append(row)
         if key % BATCH == 0 or key == size:
             for model, batch in rows.items():
@@ -93,50 +93,50 @@ def fill(size: int, density: int) -> None:
         cursor.execute("VACUUM ANALYZE")
 
 
-def landscape(size: int, chance: random.Random, density: int) -> Iterator[dict[str, Any]]:
+def generate_landscape(size: int, rng: random.Random, density: int) -> Iterator[dict[str, Any]]:
     """Yield the documents of this number of integrations."""
     layers = [
-        [f"s{number}-{each}" for each in range(max(HUBS, int(size / density * share)))]
+        [f"s{number}-{index}" for index in range(max(HUBS, int(size / density * share)))]
         for number, share in enumerate(LAYERS)
     ]
     names = max(2, size // 12)
     for _ in range(size):
-        kind, level = chance.random(), chance.choices(("critical", "high", "medium", "low"), (10, 25, 40, 25))[0]
+        kind, level = rng.random(), rng.choices(("critical", "high", "medium", "low"), (10, 25, 40, 25))[0]
         document: dict[str, Any] = {"overview": {"criticality": level}}
         if kind < 0.6:
-            document["contracts"] = [contract(layers, chance, number) for number in range(2 if kind < 0.05 else 1)]
+            document["contracts"] = [make_contract(layers, rng, number) for number in range(2 if kind < 0.05 else 1)]
         else:
-            name = chance.randrange(names)
-            schema = '{"type": "object"}' if chance.random() < 0.97 else '{"type": "array"}'
-            document["topics"] = [topic(each, chance) for each in (name, (name + 1) % names)]
+            name = rng.randrange(names)
+            schema = '{"type": "object"}' if rng.random() < 0.97 else '{"type": "array"}'
+            document["topics"] = [make_topic(topic_number, rng) for topic_number in (name, (name + 1) % names)]
             document["events"] = [{"name": "thing.DONE", "type": f"com.example.t{name}", "data_schema": schema}]
         yield document
 
 
-def contract(layers: list[list[str]], chance: random.Random, number: int) -> dict[str, Any]:
+def make_contract(layers: list[list[str]], rng: random.Random, number: int) -> dict[str, Any]:
     """Return a call from one layer to the next. One in twenty goes to a hub, and three in a hundred to any system,
     which includes calls back.
     """
-    at, luck = chance.choices(range(4), (3, 4, 4, 2))[0], chance.random()
-    below = layers[4][:HUBS] if luck < 0.05 else chance.choice(layers) if luck < 0.08 else layers[at + 1]
-    retries, attempt = chance.choices(range(4), (35, 25, 25, 15))[0], chance.choice((300, 500, 1_000, 2_000))
+    layer, roll = rng.choices(range(4), (3, 4, 4, 2))[0], rng.random()
+    providers = layers[4][:HUBS] if roll < 0.05 else rng.choice(layers) if roll < 0.08 else layers[layer + 1]
+    retries, attempt = rng.choices(range(4), (35, 25, 25, 15))[0], rng.choice((300, 500, 1_000, 2_000))
     policy: dict[str, Any] = {
         "retry": {"max_retries": retries, "attempt_timeout_ms": attempt, "strategy": "fixed", "base_delay_ms": 100},
         "timeouts": {"total_ms": (retries + 1) * attempt + 500},
-        "rate_limit": {"requests_per_minute": chance.choice((60, 300, 600)), "provider_requests_per_minute": 6_000},
+        "rate_limit": {"requests_per_minute": rng.choice((60, 300, 600)), "provider_requests_per_minute": 6_000},
     }
-    if chance.random() < 0.3:
+    if rng.random() < 0.3:
         policy["environments"] = [{"environment": "staging", "retry": {"max_retries": 1}}]
-    sides = {"consumer": chance.choice(layers[at]), "provider": chance.choice(below)}
+    sides = {"consumer": rng.choice(layers[layer]), "provider": rng.choice(providers)}
     return {"name": f"api-{number}", "protocol": "rest", **sides, "policy": policy}
 
 
-def topic(number: int, chance: random.Random) -> dict[str, Any]:
-    partitions = 12 if chance.random() < 0.97 else 6
+def make_topic(number: int, rng: random.Random) -> dict[str, Any]:
+    partitions = 12 if rng.random() < 0.97 else 6
     return {"name": f"topic-{number}", "broker": "kafka", "partitions": partitions, "key": "id", "retention": "P7D"}
 
 
-def story(key: int, document: dict[str, Any], by: Any) -> Iterator[Any]:
+def build_rows(key: int, document: dict[str, Any], by: Any) -> Iterator[Any]:
     """Yield the rows of an integration with a superseded version, one in force and often a draft, and their
     index rows.
     """
@@ -147,9 +147,9 @@ def story(key: int, document: dict[str, Any], by: Any) -> Iterator[Any]:
     from registry.services.authoring import indexing
 
     record, now = documents.parse(document), timezone.now()
-    moments = {"created_at": now, "updated_at": now}
+    timestamps = {"created_at": now, "updated_at": now}
     states = ("superseded", "approved", "draft") if key % 3 == 0 else ("superseded", "approved")
-    integration = Integration(pk=key, slug=f"i-{key}", name=f"I {key}", state="active", created_by=by, **moments)
+    integration = Integration(pk=key, slug=f"i-{key}", name=f"I {key}", state="active", created_by=by, **timestamps)
     integration.in_force_id, integration.current_id = 3 * key - 1, 3 * key - 3 + len(states)
     yield integration
     for number, state in enumerate(states, start=1):
@@ -181,17 +181,17 @@ def measure(size: int) -> dict[str, Any]:
     took, sql, near, statements = [], [], [], set()
     for revision in sample:
         record = revision.record
-        own = collect_facts(record, Owner(revision.integration.slug))
-        if not any(each.is_call for each in own.calls):
+        own_facts = collect_facts(record, Owner(revision.integration.slug))
+        if not any(call.is_call for call in own_facts.calls):
             continue
-        with CaptureQueriesContext(connection) as asked:
-            landscapes.load_landscape(own)
-        statements.add(len(asked))
-        took.append(timed(partial(landscapes.list_findings, revision, record)))
-        near.append(len(landscapes.load_nearby_calls(own)[0]))
-        sql.append(timed(partial(landscapes.load_nearby_calls, own)))
-    begun = time.perf_counter()
-    found = survey(landscapes.load_all_facts())
+        with CaptureQueriesContext(connection) as captured:
+            landscapes.load_landscape(own_facts)
+        statements.add(len(captured))
+        took.append(measure_ms(partial(landscapes.list_findings, revision, record)))
+        near.append(len(landscapes.load_nearby_calls(own_facts)[0]))
+        sql.append(measure_ms(partial(landscapes.load_nearby_calls, own_facts)))
+    started = time.perf_counter()
+    survey_findings = survey(landscapes.load_all_facts())
     return {
         "integrations": size,
         "statements": f"{min(statements)}-{max(statements)}",
@@ -201,41 +201,41 @@ def measure(size: int) -> dict[str, Any]:
         "95 %": statistics.quantiles(took, n=20)[-1],
         "worst": max(took),
         "SQL only": statistics.median(sql),
-        "survey s": time.perf_counter() - begun,
-        "found": len(found),
+        "survey s": time.perf_counter() - started,
+        "found": len(survey_findings),
     }
 
 
-def timed(act: Callable[[], object]) -> float:
+def measure_ms(action: Callable[[], object]) -> float:
     """Return the median duration of three calls, in milliseconds."""
     spans = []
     for _ in range(3):
-        begun = time.perf_counter()
-        act()
-        spans.append((time.perf_counter() - begun) * 1_000)
+        started = time.perf_counter()
+        action()
+        spans.append((time.perf_counter() - started) * 1_000)
     return statistics.median(spans)
 
 
 def run() -> None:
     """Run the benchmark in a temporary PostgreSQL, or in the one of DATABASE_URL."""
-    from server.embedded import FORGETFUL, Postgres
+    from server.embedded import TEST_OPTIONS, Postgres
 
     os.environ.update(MODE="test", DJANGO_SETTINGS_MODULE="server.settings")
     for name, value in {"SECRET_KEY": "0" * 64, "SIGNING_KEY": "0" * 64, "REDIS_URL": "redis://127.0.0.1:1"}.items():
         os.environ.setdefault(name, value)
     home = Path(tempfile.mkdtemp(prefix="registry-bench-"))
     home.chmod(0o711)
-    own = Postgres(home / "postgres", home / "run", home / "postgres.log", options=FORGETFUL)
+    postgres = Postgres(home / "postgres", home / "run", home / "postgres.log", options=TEST_OPTIONS)
     try:
         if "DATABASE_URL" not in os.environ:
-            own.start()
-            os.environ["DATABASE_URL"] = own.url
+            postgres.start()
+            os.environ["DATABASE_URL"] = postgres.url
         import django
 
         django.setup()
         main()
     finally:
-        own.stop()
+        postgres.stop()
         shutil.rmtree(home, ignore_errors=True)
 
 

@@ -8,7 +8,7 @@ from collections.abc import Iterator
 from contextlib import ExitStack, contextmanager
 from pathlib import Path
 
-from server.embedded import Postgres, Valkey, postgres_bin
+from server.embedded import Postgres, Valkey, find_postgres_bin
 from server.progress import step
 
 # The data doesn't have to survive a power failure.
@@ -16,7 +16,7 @@ OPTIONS = ("fsync=off", "synchronous_commit=off", "full_page_writes=off", "max_w
 
 
 @contextmanager
-def servers() -> Iterator[str]:
+def run_servers() -> Iterator[str]:
     """Use the PostgreSQL and Valkey servers from the environment, or start temporary ones."""
     home = Path(tempfile.mkdtemp(prefix="registry-bench-"))
     home.chmod(0o711)
@@ -24,13 +24,13 @@ def servers() -> Iterator[str]:
     for name in ("SECRET_KEY", "SIGNING_KEY"):
         os.environ.setdefault(name, secrets.token_hex(32))
     os.environ.setdefault("STATE_DIR", str(home))
-    ours = not os.environ.get("DATABASE_URL")
+    is_temporary = not os.environ.get("DATABASE_URL")
     with ExitStack() as stack:
         stack.callback(shutil.rmtree, home, ignore_errors=True)
-        if ours:
+        if is_temporary:
             postgres = Postgres(home / "postgres", home / "run", home / "postgres.log", options=OPTIONS)
             stack.callback(postgres.stop)
-            postgres_bin()  # installs it at the first start
+            find_postgres_bin()  # installs it at the first start
             with step("Starting PostgreSQL"):
                 postgres.start()
             os.environ["DATABASE_URL"] = postgres.url
@@ -40,4 +40,4 @@ def servers() -> Iterator[str]:
             with step("Starting Valkey"):
                 valkey.start()
             os.environ["REDIS_URL"] = valkey.url
-        yield f"from conda-forge ({', '.join(OPTIONS)})" if ours else "by DATABASE_URL"
+        yield f"from conda-forge ({', '.join(OPTIONS)})" if is_temporary else "by DATABASE_URL"

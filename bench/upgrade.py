@@ -23,14 +23,14 @@ from bench.deployment import (
     Deployment,
     Headers,
     Releases,
+    build_report,
     call,
-    deployment,
+    deploy,
     end,
-    report,
     wait_for,
 )
 from server.places import PROJECT
-from server.processes import free_port, spawn
+from server.processes import find_free_port, spawn
 
 RELEASED = "932f9f5"
 """The commit of version 0.1.0."""
@@ -52,7 +52,7 @@ http {{
 class Load:
     """Clients that read and write all the time. None repeats a request."""
 
-    def __init__(self, port: int, who: dict[str, Headers]) -> None:
+    def __init__(self, port: int, headers: dict[str, Headers]) -> None:
         self.phase = ""
         self.results: list[tuple[str, float, str]] = []
         self.ended = threading.Event()
@@ -60,41 +60,41 @@ class Load:
 
         def create() -> None:
             name = f"bench-{time.monotonic_ns()}"
-            call(port, "/api/v1/integrations", who["ann"], {"slug": name, "name": name})
+            call(port, "/api/v1/integrations", headers["ann"], {"slug": name, "name": name})
 
         self.clients: list[tuple[Callable[[], object], float]] = [
-            (partial(call, port, SETTINGS, who["service"]), 0.01),
-            (lambda: call(port, "/api/v1/instances", who["service"], report(1)), 0.2),
-            (partial(call, port, INTEGRATION, who["ann"]), 0.3),
+            (partial(call, port, SETTINGS, headers["service"]), 0.01),
+            (lambda: call(port, "/api/v1/instances", headers["service"], build_report(1)), 0.2),
+            (partial(call, port, INTEGRATION, headers["ann"]), 0.3),
             (create, 0.5),
-            (Releases(port, who["ops"]), 0.5),
-            *((partial(call, port, page, who["browser"]), 0.7) for page in pages),
+            (Releases(port, headers["ops"]), 0.5),
+            *((partial(call, port, page, headers["browser"]), 0.7) for page in pages),
         ]
 
     @contextmanager
-    def running(self) -> Iterator[None]:
-        threads = [threading.Thread(target=self._repeat, args=each) for each in self.clients]
-        for each in threads:
-            each.start()
+    def run(self) -> Iterator[None]:
+        threads = [threading.Thread(target=self._repeat, args=client) for client in self.clients]
+        for thread in threads:
+            thread.start()
         try:
             yield
         finally:
             self.ended.set()
-            for each in threads:
-                each.join()
+            for thread in threads:
+                thread.join()
 
     def _repeat(self, request: Callable[[], object], pause_s: float) -> None:
         while not self.ended.wait(pause_s):
-            phase, began, problem = self.phase, time.monotonic(), ""
+            phase, started, problem = self.phase, time.monotonic(), ""
             try:
                 request()
-            except Exception as failure:
-                problem = repr(failure)
-            self.results.append((phase, time.monotonic() - began, problem))
+            except Exception as error:
+                problem = repr(error)
+            self.results.append((phase, time.monotonic() - started, problem))
 
     def rows(self) -> Iterator[str]:
-        for phase in dict.fromkeys(each[0] for each in self.results):
-            _, times, problems = zip(*(each for each in self.results if each[0] == phase), strict=True)
+        for phase in dict.fromkeys(outcome[0] for outcome in self.results):
+            _, times, problems = zip(*(outcome for outcome in self.results if outcome[0] == phase), strict=True)
             yield f"| {phase} | {len(times):,} | {sum(map(bool, problems))} | {max(times):.1f} s |"
 
 
@@ -110,24 +110,24 @@ def obstruct(url: str) -> None:
 
 
 def upgrade(site: Deployment, old: Path) -> Load:
-    port, old_port, new_port = free_port(), free_port(), free_port()
+    port, old_port, new_port = find_free_port(), find_free_port(), find_free_port()
     load, file = Load(port, site.fill(old)), site.home / "nginx.conf"
 
     def route(*ports: int) -> None:
-        servers = " ".join(f"server 127.0.0.1:{each};" for each in ports)
+        servers = " ".join(f"server 127.0.0.1:{backend_port};" for backend_port in ports)
         file.write_text(NGINX.format(home=site.home, port=port, servers=servers), "utf-8")
 
     site.run("manage.py", "collectstatic", "--no-input", code=old)
     celery = ("celery", "--app=server.celery")
     modules = (("server.front",), ("server.web",), (*celery, "worker", "--concurrency=1"), (*celery, "beat"))
-    olds = [site.start(*each, code=old, PORT=str(old_port), DATABASE_POOL_SIZE="10") for each in modules]
+    old_processes = [site.start(*module, code=old, PORT=str(old_port), DATABASE_POOL_SIZE="10") for module in modules]
     wait_for(old_port)
     route(old_port)
-    proxy = spawn(["nginx", "-c", str(file)], log=site.home / "nginx.log", dies_by=signal.SIGTERM, env=os.environ)
+    proxy = spawn(["nginx", "-c", str(file)], log=site.home / "nginx.log", exit_signal=signal.SIGTERM, env=os.environ)
     site.stack.callback(end, proxy)
     wait_for(port)
     load.phase = "old version"
-    with load.running():
+    with load.run():
         time.sleep(PHASE_S)
         load.phase = "`migrate`"
         threading.Thread(target=obstruct, args=(site.postgres.url,), daemon=True).start()
@@ -142,8 +142,8 @@ def upgrade(site: Deployment, old: Path) -> Load:
             proxy.send_signal(signal.SIGHUP)
             time.sleep(PHASE_S)
         site.start("server", state, "worker", WORKER_PROCESSES="1")
-        for each in olds:
-            end(each)
+        for process in old_processes:
+            end(process)
         site.start("server", state, "beat")
         time.sleep(2 * PHASE_S)
     print(site.run("manage.py", "verify_trail"), site.run("manage.py", "verify", "--all"), sep="")
@@ -154,10 +154,10 @@ def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--from", dest="commit", default=RELEASED)
     parser.add_argument("--write", action="store_true")
-    asked = parser.parse_args()
-    with deployment() as site:
+    options = parser.parse_args()
+    with deploy() as site:
         old = site.home / "old"
-        packed = subprocess.check_output(["git", "archive", "--prefix=old/", asked.commit], cwd=PROJECT)
+        packed = subprocess.check_output(["git", "archive", "--prefix=old/", options.commit], cwd=PROJECT)
         subprocess.run(["tar", "x"], input=packed, cwd=site.home, check=True)
         load = upgrade(site, old)
         errors = site.errors()
@@ -167,7 +167,7 @@ def main() -> int:
 
 `python -m bench.upgrade --write` on {datetime.now(UTC):%-d %B %Y}: {machine.describe()}.
 The machine's load, including other work, was {os.getloadavg()[1]:.1f}.
-From commit {asked.commit} with the demo data, behind nginx without retries. Eight clients read settings, pages and
+From commit {options.commit} with the demo data, behind nginx without retries. Eight clients read settings, pages and
 the API, report instances, create integrations and make releases. A long transaction is in the way of the migrations.
 Afterwards, signatures and the audit log are verified.
 
@@ -177,8 +177,8 @@ Afterwards, signatures and the audit log are verified.
 
 Errors in the logs of both versions, including their workers: {len(errors)}.
 """
-    print(text, *problems.most_common(10), *(each[-600:] for each in errors[:10]), sep="\n")
-    if asked.write:
+    print(text, *problems.most_common(10), *(error[-600:] for error in errors[:10]), sep="\n")
+    if options.write:
         performance.write("bench.upgrade", text)
     return int(bool(problems or errors))
 

@@ -13,24 +13,24 @@ from rest_framework.permissions import SAFE_METHODS
 from registry import permissions, scoping
 from registry.errors import NotAllowed
 from registry.models import Person
-from server.middleware import Respond
+from server.middleware import GetResponse
 
 PERSONAL_ROUTES = ("account/", "sign-in/", "sign-out/", "notices/", "lists/<plain:page>/")
 """The beginnings of the routes at which users change only their own account and preferences. Auditors may, too."""
 
 
-class Access:
+class AccessMiddleware:
     """Handles users with a session. `api.auth` does the same for users with a token."""
 
-    def __init__(self, respond: Respond) -> None:
-        self.respond = respond
+    def __init__(self, get_response: GetResponse) -> None:
+        self.get_response = get_response
 
     def __call__(self, request: HttpRequest) -> HttpResponseBase:
         scope = scoping.Scope()
         with scope.activate():
-            response = self.respond(request)
+            response = self.get_response(request)
         if scope.person and isinstance(response, StreamingHttpResponse):
-            response.streaming_content = _within(scope, iter(response))
+            response.streaming_content = _stream_in_scope(scope, iter(response))
         return response
 
     def process_view(self, request: HttpRequest, *_: Any) -> HttpResponse | None:
@@ -42,12 +42,12 @@ class Access:
             return None
         try:
             permissions.require_changer(request.user)
-        except NotAllowed as refusal:
-            return render(request, "403.html", {"refusal": refusal}, status=HTTPStatus.FORBIDDEN)
+        except NotAllowed as error:
+            return render(request, "403.html", {"refusal": error}, status=HTTPStatus.FORBIDDEN)
         return None
 
 
-def _within(scope: scoping.Scope, chunks: Iterator[bytes]) -> Iterator[bytes]:
+def _stream_in_scope(scope: scoping.Scope, chunks: Iterator[bytes]) -> Iterator[bytes]:
     """Apply the scope to a download, whose rows are read after the view has returned."""
     while True:
         with scope.activate():

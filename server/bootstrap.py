@@ -14,7 +14,7 @@ from server.packages import PYTHON, CannotInstall, install_packages, run
 from server.places import PROJECT, VENV
 from server.progress import step
 
-SYSTEM = Path("/usr/bin")
+SYSTEM_BIN = Path("/usr/bin")
 
 # For each command, its lock file and the arguments for Python.
 COMMANDS = {
@@ -25,23 +25,23 @@ COMMANDS = {
     "install": ("dev", ["-c", "pass"]),
 }
 # For each lock file, those that contain all of its packages.
-HOLDS = {"embedded": ("embedded", "dev"), "dev": ("dev",)}
+SUPERSETS = {"embedded": ("embedded", "dev"), "dev": ("dev",)}
 
 
 def main(arguments: list[str]) -> int:
     command, *rest = arguments
-    lock, then = COMMANDS[command]
+    lock, python_arguments = COMMANDS[command]
     try:
         install(lock)
-    except CannotInstall as problem:
-        print(f"\n{problem}", file=sys.stderr)
+    except CannotInstall as error:
+        print(f"\n{error}", file=sys.stderr)
         return 1
     except KeyboardInterrupt:
         return 130
-    return go_on([*then, *rest])
+    return exec_in_venv([*python_arguments, *rest])
 
 
-def go_on(arguments: list[str]) -> NoReturn:
+def exec_in_venv(arguments: list[str]) -> NoReturn:
     os.chdir(PROJECT)
     sys.stdout.flush()
     os.execv(PYTHON, [str(PYTHON), *arguments])  # noqa: S606 - the Python just installed
@@ -49,42 +49,42 @@ def go_on(arguments: list[str]) -> NoReturn:
 
 def install(lock: str) -> None:
     """Create the virtual environment and install the lock file, unless that is already done."""
-    if PYTHON.exists() and any(is_installed(each) for each in HOLDS[lock]):
+    if PYTHON.exists() and any(is_installed(superset) for superset in SUPERSETS[lock]):
         return
     if not PYTHON.exists():
         with step("Making a virtual environment in .venv"):
             create_environment(VENV)
     requirements = PROJECT / "requirements" / f"{lock}.txt"
-    with step(f"Installing {count_packages(requirements)} packages") as say:
-        install_packages(requirements, say)
-    stamp(lock).write_text(fingerprint(lock), encoding="ascii")
+    with step(f"Installing {count_packages(requirements)} packages") as report:
+        install_packages(requirements, report)
+    get_stamp_path(lock).write_text(hash_lock(lock), encoding="ascii")
 
 
 def create_environment(folder: Path) -> None:
     """Create a virtual environment, also in place of one whose Python was removed."""
     # Debian's python3 has no ensurepip, so an existing pip installs the packages from outside.
-    run([quickest_python(), "-m", "venv", "--clear", "--without-pip", str(folder)])
+    run([find_fastest_python(), "-m", "venv", "--clear", "--without-pip", str(folder)])
 
 
-def quickest_python() -> str:
+def find_fastest_python() -> str:
     """Return this Python, or the system's Python of the same version if this one was compiled without optimizations.
 
     That is the default of pyenv, and makes Python code take half as long again.
     """
-    system = SYSTEM / f"python3.{sys.version_info.minor}"
-    is_optimised = "--enable-optimizations" in (sysconfig.get_config_var("CONFIG_ARGS") or "")
-    return sys.executable if is_optimised or not system.exists() else str(system)
+    system = SYSTEM_BIN / f"python3.{sys.version_info.minor}"
+    is_optimized = "--enable-optimizations" in (sysconfig.get_config_var("CONFIG_ARGS") or "")
+    return sys.executable if is_optimized or not system.exists() else str(system)
 
 
 def is_installed(lock: str) -> bool:
-    return stamp(lock).exists() and stamp(lock).read_text(encoding="ascii") == fingerprint(lock)
+    return get_stamp_path(lock).exists() and get_stamp_path(lock).read_text(encoding="ascii") == hash_lock(lock)
 
 
-def stamp(lock: str) -> Path:
+def get_stamp_path(lock: str) -> Path:
     return VENV / f".installed-{lock}"
 
 
-def fingerprint(lock: str) -> str:
+def hash_lock(lock: str) -> str:
     """Return the hash of the lock file, with the Python version that installed it."""
     content = (PROJECT / "requirements" / f"{lock}.txt").read_bytes()
     return hashlib.sha256(content + str((VENV / "pyvenv.cfg").stat().st_mtime_ns).encode()).hexdigest()

@@ -40,31 +40,31 @@ commands:
 
 
 def main(arguments: list[str]) -> int:
-    parser = _parser()
-    asked, rest = parser.parse_known_args(arguments)
+    parser = _build_parser()
+    options, rest = parser.parse_known_args(arguments)
     if not rest or rest[0].startswith("-"):
         parser.print_help()
         return 0 if rest in ([], ["-h"], ["--help"]) else 2
-    command, *more = rest
-    if command in PROCESSES and command not in WITH_ARGUMENTS and more:
+    command, *extra = rest
+    if command in PROCESSES and command not in WITH_ARGUMENTS and extra:
         parser.error(f"{command} takes no arguments. It reads settings such as PORT from the environment.")
     try:
-        _configure(asked.env_file, asked.state)
+        _configure(options.env_file, options.state)
         if command in NEED_SETTINGS or command not in PROCESSES:
             import server.settings  # noqa: F401 - so that a wrong setting gives one sentence, and no traceback
         if command in PROCESSES:
-            _become(*PROCESSES[command], *more)
-        return _manage(command, more)
-    except (BadEnvironment, OSError) as problem:
-        print(problem, file=sys.stderr)
+            _exec_module(*PROCESSES[command], *extra)
+        return _manage(command, extra)
+    except (BadEnvironment, OSError) as error:
+        print(error, file=sys.stderr)
         return 1
 
 
-def version() -> str:
+def read_version() -> str:
     return str(tomllib.loads((PROJECT / "pyproject.toml").read_text("utf-8"))["project"]["version"])
 
 
-def _parser() -> argparse.ArgumentParser:
+def _build_parser() -> argparse.ArgumentParser:
     parser = argparse.ArgumentParser(
         prog="integration-registry",
         usage="%(prog)s [--state FOLDER] [--env-file FILE] COMMAND ...",
@@ -74,9 +74,9 @@ def _parser() -> argparse.ArgumentParser:
         allow_abbrev=False,
     )
     parser.add_argument("--state", type=Path, metavar="FOLDER", help="the folder for its files, like STATE_DIR")
-    described = "read settings from lines of NAME=value; later files and the environment take precedence"
-    parser.add_argument("--env-file", type=Path, action="append", default=[], metavar="FILE", help=described)
-    parser.add_argument("--version", action="version", version=version())
+    help_text = "read settings from lines of NAME=value; later files and the environment take precedence"
+    parser.add_argument("--env-file", type=Path, action="append", default=[], metavar="FILE", help=help_text)
+    parser.add_argument("--version", action="version", version=read_version())
     return parser
 
 
@@ -92,7 +92,7 @@ def _configure(files: list[Path], state: Path | None) -> None:
     os.environ["PYTHONSAFEPATH"] = "1"
 
 
-def _become(module: str, *arguments: str) -> NoReturn:
+def _exec_module(module: str, *arguments: str) -> NoReturn:
     os.execv(sys.executable, [sys.executable, "-m", module, *arguments])  # noqa: S606 - this Python
 
 
@@ -104,7 +104,7 @@ def _manage(command: str, arguments: list[str]) -> int:
         command, arguments = "upgrade_database", []
     try:
         execute_from_command_line(["integration-registry", command, *arguments])
-    except DatabaseError as problem:
-        print(f"PostgreSQL (DATABASE_URL): {problem}", file=sys.stderr)
+    except DatabaseError as error:
+        print(f"PostgreSQL (DATABASE_URL): {error}", file=sys.stderr)
         return 1
     return 0

@@ -10,7 +10,7 @@ from registry.services.live import overrides, rollouts, schedules
 
 log = logging.getLogger(__name__)
 
-EVERY_S = 5.0
+INTERVAL_S = 5.0
 
 
 def start() -> threading.Thread:
@@ -22,7 +22,7 @@ def start() -> threading.Thread:
 
 def _run() -> None:
     while True:
-        time.sleep(EVERY_S)
+        time.sleep(INTERVAL_S)
         tick()
 
 
@@ -33,7 +33,7 @@ def tick() -> None:
         overrides.expire_due()
         schedules.release_due()
         rollouts.watch()
-    except DatabaseError as problem:
-        log.warning("overrides and scheduled releases wait for the database: %s", problem)
+    except DatabaseError as error:
+        log.warning("overrides and scheduled releases wait for the database: %s", error)
     finally:
         close_old_connections()

@@ -9,12 +9,12 @@ from functools import cache
 from pathlib import Path
 from urllib.parse import quote
 
-from server.processes import DidNotStart, spawn, start_until_ready, stop
-from server.programs import programs
-from server.unprivileged import own_folder, unprivileged
+from server.processes import StartError, spawn, start_until_ready, stop
+from server.programs import ensure_programs
+from server.unprivileged import create_private_folder, wrap_unprivileged
 
 # Faster settings for tests, whose data does not have to survive a power failure.
-FORGETFUL = (
+TEST_OPTIONS = (
     *("fsync=off", "synchronous_commit=off", "full_page_writes=off", "max_connections=400"),
     *("autovacuum=off", "wal_level=minimal", "max_wal_senders=0"),
     # Without autovacuum, every search would read up to 4 MB of entries that earlier tests rolled back.
@@ -35,20 +35,20 @@ class Postgres:
     @property
     def url(self) -> str:
         """The URL for the owner of the tables, who is a superuser here."""
-        return self._address("registry")
+        return self._build_url("registry")
 
     @property
     def app_url(self) -> str:
         """The URL for the web processes and workers, whose role cannot change tables or the audit log."""
-        return self._address("registry_app")
+        return self._build_url("registry_app")
 
-    def _address(self, user: str) -> str:
+    def _build_url(self, user: str) -> str:
         return f"postgresql:///registry?host={quote(str(self.sockets))}&user={user}"
 
     def prepare(self) -> None:
         """Create the folders, and initialize the cluster at the first start."""
         for folder in (self.data, self.sockets):
-            own_folder(folder)
+            create_private_folder(folder)
         if (self.data / "PG_VERSION").exists():
             return
         # An interrupted first start leaves an incomplete cluster, which initdb refuses.
@@ -60,20 +60,22 @@ class Postgres:
     def command(self) -> list[str]:
         settings = ["listen_addresses=", f"unix_socket_directories={self.sockets}", "unix_socket_permissions=0700"]
         settings += ["log_min_messages=warning", "timezone=UTC", *self.options]
-        return [str(postgres_bin() / "postgres"), "-D", str(self.data), *(f"-c{each}" for each in settings)]
+        return [str(find_postgres_bin() / "postgres"), "-D", str(self.data), *(f"-c{setting}" for setting in settings)]
 
     def start(self) -> subprocess.Popen[bytes]:
         self.prepare()
         # After a kill -9, the old child processes keep the cluster locked for a moment, and a new server refuses to
         # start.
-        self.process = start_until_ready(self._launch, self.is_ready, what="PostgreSQL", log=self.log, seconds=60)
+        self.process = start_until_ready(self._launch, self.is_ready, name="PostgreSQL", log=self.log, seconds=60)
         if not self._has_database():
-            self._run("psql", *self._where("postgres"), "-qc", "CREATE DATABASE registry")
+            self._run("psql", *self._build_connection_args("postgres"), "-qc", "CREATE DATABASE registry")
         return self.process
 
     def _launch(self) -> subprocess.Popen[bytes]:
-        command, user = unprivileged(self.command())
-        return spawn(command, log=self.log, dies_by=signal.SIGINT, env=server_environment(), user=user, cwd="/")
+        command, user = wrap_unprivileged(self.command())
+        return spawn(
+            command, log=self.log, exit_signal=signal.SIGINT, env=build_server_environment(), user=user, cwd="/"
+        )
 
     def is_ready(self) -> bool:
         return self._succeeds("pg_isready", "-h", self.sockets, "-q", "-t", "1")
@@ -83,27 +85,27 @@ class Postgres:
             stop(self.process, by=signal.SIGINT)
 
     def _has_database(self) -> bool:
-        return self._succeeds("psql", *self._where("registry"), "-qc", "SELECT 1")
+        return self._succeeds("psql", *self._build_connection_args("registry"), "-qc", "SELECT 1")
 
-    def _where(self, database: str) -> tuple[str | Path, ...]:
+    def _build_connection_args(self, database: str) -> tuple[str | Path, ...]:
         return ("-h", self.sockets, "-U", "registry", "-d", database, "-X")
 
     def _succeeds(self, tool: str, *arguments: str | Path) -> bool:
         return self._call(tool, arguments).returncode == 0
 
     def _run(self, tool: str, *arguments: str | Path) -> None:
-        done = self._call(tool, arguments)
-        if done.returncode:
-            raise DidNotStart(f"{tool} failed:\n{done.stdout.decode(errors='replace')}")
+        process = self._call(tool, arguments)
+        if process.returncode:
+            raise StartError(f"{tool} failed:\n{process.stdout.decode(errors='replace')}")
 
     def _call(self, tool: str, arguments: tuple[str | Path, ...]) -> subprocess.CompletedProcess[bytes]:
-        wrapped, user = unprivileged([str(postgres_bin() / tool), *map(str, arguments)])
+        wrapped, user = wrap_unprivileged([str(find_postgres_bin() / tool), *map(str, arguments)])
         return subprocess.run(
             wrapped,
             stdin=subprocess.DEVNULL,
             stdout=subprocess.PIPE,
             stderr=subprocess.STDOUT,
-            env=server_environment(),
+            env=build_server_environment(),
             user=user,
             cwd="/",
             check=False,
@@ -129,17 +131,26 @@ class Valkey:
         return f"unix://{quote(str(self.socket))}"
 
     def command(self) -> list[str]:
-        place = ["--port", "0", "--unixsocket", str(self.socket), "--unixsocketperm", "700", "--dir", str(self.data)]
-        return [str(valkey_server()), *place, "--save", "", "--databases", "64", *self.options]
+        location_args = [
+            "--port",
+            "0",
+            "--unixsocket",
+            str(self.socket),
+            "--unixsocketperm",
+            "700",
+            "--dir",
+            str(self.data),
+        ]
+        return [str(find_valkey_server()), *location_args, "--save", "", "--databases", "64", *self.options]
 
     def start(self) -> subprocess.Popen[bytes]:
         for folder in (self.data, self.sockets):
             folder.mkdir(parents=True, exist_ok=True, mode=0o700)
-        self.process = start_until_ready(self._launch, self.is_ready, what="Valkey", log=self.log, seconds=30)
+        self.process = start_until_ready(self._launch, self.is_ready, name="Valkey", log=self.log, seconds=30)
         return self.process
 
     def _launch(self) -> subprocess.Popen[bytes]:
-        return spawn(self.command(), log=self.log, dies_by=signal.SIGTERM, env=server_environment())
+        return spawn(self.command(), log=self.log, exit_signal=signal.SIGTERM, env=build_server_environment())
 
     def is_ready(self) -> bool:
         # Imported here, because the settings of every process import this package, but few processes need the client.
@@ -156,18 +167,20 @@ class Valkey:
             stop(self.process, by=signal.SIGTERM)
 
 
-def server_environment() -> dict[str, str]:
+def build_server_environment() -> dict[str, str]:
     """Return the environment for a database server: paths and the locale, but no secrets."""
-    kept = {name: value for name, value in os.environ.items() if name in {"PATH", "HOME", "TMPDIR", "LD_LIBRARY_PATH"}}
-    return kept | {"LC_ALL": "C.UTF-8", "TZ": "UTC", "PGCONNECT_TIMEOUT": "5"}
+    inherited = {
+        name: value for name, value in os.environ.items() if name in {"PATH", "HOME", "TMPDIR", "LD_LIBRARY_PATH"}
+    }
+    return inherited | {"LC_ALL": "C.UTF-8", "TZ": "UTC", "PGCONNECT_TIMEOUT": "5"}
 
 
 @cache
-def postgres_bin() -> Path:
+def find_postgres_bin() -> Path:
     """Return the folder of PostgreSQL's programs: PG_BIN, or the installed ones."""
-    chosen = os.environ.get("PG_BIN")
-    return Path(chosen) if chosen else programs()
+    configured = os.environ.get("PG_BIN")
+    return Path(configured) if configured else ensure_programs()
 
 
-def valkey_server() -> Path:
-    return programs() / "valkey-server"
+def find_valkey_server() -> Path:
+    return ensure_programs() / "valkey-server"

@@ -27,14 +27,14 @@ def env(name: str, default: str | None = None) -> str:
     if path := os.environ.get(f"{name}_FILE"):
         try:
             return Path(path).read_text(encoding="utf-8").strip()
-        except OSError as problem:
-            raise BadEnvironment(f"{name}_FILE names {path}, which cannot be read: {problem.strerror}") from None
+        except OSError as error:
+            raise BadEnvironment(f"{name}_FILE names {path}, which cannot be read: {error.strerror}") from None
     if default is None:
         raise BadEnvironment(f"Set {name}, or {name}_FILE to a file that holds it.")
     return default
 
 
-def flag(name: str, *, default: bool) -> bool:
+def env_flag(name: str, *, default: bool) -> bool:
     value = env(name, "1" if default else "0").strip().lower()
     if value in TRUE:
         return True
@@ -43,19 +43,19 @@ def flag(name: str, *, default: bool) -> bool:
     raise BadEnvironment(f"{name} is {value!r}; write 1 or 0.")
 
 
-def number(name: str, *, default: int, least: int | None = None) -> int:
+def env_int(name: str, *, default: int, minimum: int | None = None) -> int:
     value = env(name, str(default))
     try:
-        found = int(value)
+        number = int(value)
     except ValueError:
         raise BadEnvironment(f"{name} is {value!r}; write a whole number.") from None
-    if least is not None and found < least:
-        raise BadEnvironment(f"{name} is {found}; write {least} or more.")
-    return found
+    if minimum is not None and number < minimum:
+        raise BadEnvironment(f"{name} is {number}; write {minimum} or more.")
+    return number
 
 
 def require_keys(name: str, *keys: str) -> None:
-    if not all(re.fullmatch(r"\s*[0-9a-fA-F]{64}\s*", each) for each in keys):
+    if not all(re.fullmatch(r"\s*[0-9a-fA-F]{64}\s*", key) for key in keys):
         raise BadEnvironment(f"{name} must have 64 hexadecimal digits per key.")
 
 
@@ -63,45 +63,47 @@ def read_file(file: Path) -> dict[str, str]:
     """Read lines of NAME=value. A value in quotes may have several lines. Nothing in a value is replaced."""
     try:
         text = file.read_text(encoding="utf-8-sig")
-    except (OSError, ValueError) as problem:
-        raise BadEnvironment(f"{file} cannot be read: {getattr(problem, 'strerror', 'it is not UTF-8')}") from None
+    except (OSError, ValueError) as error:
+        raise BadEnvironment(f"{file} cannot be read: {getattr(error, 'strerror', 'it is not UTF-8')}") from None
     values = {}
-    for found in ENTRY.finditer(text):
-        name, single, double, plain, wrong = found.groups("")
-        if wrong:
-            at = text.count("\n", 0, found.start()) + 1
-            raise BadEnvironment(f"Line {at} of {file} is not NAME=value, or its quotes don't match.")
+    for match in ENTRY.finditer(text):
+        name, single, double, unquoted, invalid = match.groups("")
+        if invalid:
+            line_number = text.count("\n", 0, match.start()) + 1
+            raise BadEnvironment(f"Line {line_number} of {file} is not NAME=value, or its quotes don't match.")
         if name:
-            values[name] = single or double or plain
+            values[name] = single or double or unquoted
     return values
 
 
-def words(name: str, *, default: str | None = "") -> list[str]:
+def env_list(name: str, *, default: str | None = "") -> list[str]:
     return [word.strip() for word in env(name, default).split(",") if word.strip()]
 
 
-def networks(name: str) -> list[ipaddress.IPv4Network | ipaddress.IPv6Network]:
+def env_networks(name: str) -> list[ipaddress.IPv4Network | ipaddress.IPv6Network]:
     try:
-        return [ipaddress.ip_network(word) for word in words(name)]
-    except ValueError as problem:
-        raise BadEnvironment(f"{name}: {problem}. Write networks such as 10.1.0.0/16, with commas.") from None
+        return [ipaddress.ip_network(word) for word in env_list(name)]
+    except ValueError as error:
+        raise BadEnvironment(f"{name}: {error}. Write networks such as 10.1.0.0/16, with commas.") from None
 
 
-def doors(name: str, default: str = "") -> list[tuple[ipaddress.IPv4Network | ipaddress.IPv6Network, int | None]]:
+def env_endpoints(
+    name: str, default: str = ""
+) -> list[tuple[ipaddress.IPv4Network | ipaddress.IPv6Network, int | None]]:
     """Parse networks with a port, such as 10.1.0.0/16:5672 or [fd00::/8]:5672. The port * matches any port."""
-    found = []
-    for word in words(name, default=default):
+    endpoints = []
+    for word in env_list(name, default=default):
         network, _, port = word.rpartition(":")
         try:
-            found.append((ipaddress.ip_network(network.strip("[]")), None if port == "*" else int(port)))
-        except ValueError as problem:
+            endpoints.append((ipaddress.ip_network(network.strip("[]")), None if port == "*" else int(port)))
+        except ValueError as error:
             raise BadEnvironment(
-                f"{name}: {problem}. Write networks with a port such as 10.1.0.0/16:5672, with commas."
+                f"{name}: {error}. Write networks with a port such as 10.1.0.0/16:5672, with commas."
             ) from None
-    return found
+    return endpoints
 
 
-def kept_secret(path: Path) -> str:
+def load_or_create_secret(path: Path) -> str:
     """Return a secret for development, generated at first use and stored in a file that only its owner can read."""
     if not path.exists():
         draft = path.with_name(f"{path.name}.{os.getpid()}")
@@ -115,7 +117,7 @@ def kept_secret(path: Path) -> str:
     return path.read_text(encoding="ascii").strip()
 
 
-def database(url: str) -> dict[str, Any]:
+def parse_database_url(url: str) -> dict[str, Any]:
     """Return Django's settings for postgresql://user:password@host:port/name?option=value.
 
     For a Unix socket, the host is its folder.
@@ -135,7 +137,7 @@ def database(url: str) -> dict[str, Any]:
         "USER": options.pop("user", unquote(parts.username or "")),
         "PASSWORD": options.pop("password", unquote(parts.password or "")),
         "HOST": options.pop("host", unquote(parts.hostname or "")),
-        "PORT": options.pop("port", str(_port(parts.netloc, "DATABASE_URL") or "")),
+        "PORT": options.pop("port", str(_parse_port(parts.netloc, "DATABASE_URL") or "")),
         "OPTIONS": options,
     }
 
@@ -148,26 +150,27 @@ class RedisAddress:
     celery: str
 
 
-def redis_address(url: str) -> RedisAddress:
+def parse_redis_url(url: str) -> RedisAddress:
     """Parse `redis://host:port/0`, `rediss://…` or `unix:///path/to/socket?db=0`."""
     parts = urlsplit(url)
     if parts.scheme in {"redis", "rediss"} and parts.hostname:
-        _port(parts.netloc, "REDIS_URL")
+        _parse_port(parts.netloc, "REDIS_URL")
         if parts.scheme == "rediss" and "ssl_cert_reqs" not in dict(parse_qsl(parts.query)):
             # By default, Celery would accept any certificate.
             return RedisAddress(client=url, celery=f"{url}{'&' if parts.query else '?'}ssl_cert_reqs=required")
         return RedisAddress(client=url, celery=url)
     if parts.scheme in {"unix", "redis+socket"} and parts.path not in {"", "/"}:
         query = dict(parse_qsl(parts.query))
-        chosen = query.get("db", query.get("virtual_host", "0"))
-        place = f"{parts.netloc}{parts.path}"
+        db_number = query.get("db", query.get("virtual_host", "0"))
+        socket_path = f"{parts.netloc}{parts.path}"
         return RedisAddress(
-            client=f"unix://{place}?db={chosen}", celery=f"redis+socket://{place}?virtual_host={chosen}"
+            client=f"unix://{socket_path}?db={db_number}",
+            celery=f"redis+socket://{socket_path}?virtual_host={db_number}",
         )
     raise BadEnvironment("REDIS_URL must look like redis://host:6379/0 or unix:///path/to/socket")
 
 
-def mail(url: str) -> dict[str, Any]:
+def parse_mail_url(url: str) -> dict[str, Any]:
     """Return Django's EMAIL_* settings.
 
     Supports smtp://user:password@host:587 (with STARTTLS), smtps://… and smtp+plain://…
@@ -178,7 +181,8 @@ def mail(url: str) -> dict[str, Any]:
     return {
         "EMAIL_BACKEND": "django.core.mail.backends.smtp.EmailBackend",
         "EMAIL_HOST": parts.hostname,
-        "EMAIL_PORT": _port(parts.netloc, "EMAIL_URL") or {"smtp": 587, "smtps": 465, "smtp+plain": 25}[parts.scheme],
+        "EMAIL_PORT": _parse_port(parts.netloc, "EMAIL_URL")
+        or {"smtp": 587, "smtps": 465, "smtp+plain": 25}[parts.scheme],
         "EMAIL_HOST_USER": unquote(parts.username or ""),
         "EMAIL_HOST_PASSWORD": unquote(parts.password or ""),
         "EMAIL_USE_TLS": parts.scheme == "smtp",
@@ -186,7 +190,7 @@ def mail(url: str) -> dict[str, Any]:
     }
 
 
-def _port(netloc: str, variable: str) -> int | None:
+def _parse_port(netloc: str, variable: str) -> int | None:
     try:
         return urlsplit(f"//{netloc}").port
     except ValueError:

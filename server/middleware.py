@@ -15,7 +15,7 @@ from registry import origin
 
 log = logging.getLogger("server.request")
 
-Respond = Callable[[HttpRequest], HttpResponseBase]
+GetResponse = Callable[[HttpRequest], HttpResponseBase]
 
 SANE_REQUEST_ID = re.compile(r"[A-Za-z0-9][A-Za-z0-9._:@/+=-]{0,127}")
 
@@ -26,18 +26,18 @@ STRICT_POLICY = (
 QUIET_PATHS = ("/static/", "/healthz/", "/metrics")
 
 
-class RequestLine:
+class RequestLogMiddleware:
     """Assigns a request id, passes the request's origin to the domain for the audit log, and logs the response."""
 
-    def __init__(self, respond: Respond) -> None:
-        self.respond = respond
+    def __init__(self, get_response: GetResponse) -> None:
+        self.get_response = get_response
 
     def __call__(self, request: HttpRequest) -> HttpResponseBase:
         started = time.perf_counter()
-        request_id = request_id_of(request)
-        token = origin.current.set(origin.Origin(ip=client_ip(request), request_id=request_id))
+        request_id = get_request_id(request)
+        token = origin.current.set(origin.Origin(ip=get_client_ip(request), request_id=request_id))
         try:
-            response = self.respond(request)
+            response = self.get_response(request)
         finally:
             origin.current.reset(token)
         response["X-Request-ID"] = request_id
@@ -49,38 +49,38 @@ class RequestLine:
     ) -> None:
         if response.status_code < 400 and request.path.startswith(QUIET_PATHS):
             return
-        facts = {
+        fields = {
             "method": request.method,
             "path": request.path,
             "status": response.status_code,
             "duration_ms": round(milliseconds, 1),
             "request_id": request_id,
-            "ip": client_ip(request),
+            "ip": get_client_ip(request),
         }
         level = logging.ERROR if response.status_code >= 500 else logging.INFO
-        log.log(level, "%s %s %s", request.method, request.path, response.status_code, extra=facts)
+        log.log(level, "%s %s %s", request.method, request.path, response.status_code, extra=fields)
 
 
-class SecurityHeaders:
+class SecurityHeadersMiddleware:
     """Sets a content security policy without inline scripts and styles, and disables access to device features."""
 
-    def __init__(self, respond: Respond) -> None:
-        self.respond = respond
+    def __init__(self, get_response: GetResponse) -> None:
+        self.get_response = get_response
 
     def __call__(self, request: HttpRequest) -> HttpResponseBase:
-        response = self.respond(request)
+        response = self.get_response(request)
         # Views can set their own policy, as those of the API reference do.
         response.headers.setdefault("Content-Security-Policy", STRICT_POLICY)
         response.headers.setdefault("Permissions-Policy", "camera=(), geolocation=(), microphone=()")
         return response
 
 
-def request_id_of(request: HttpRequest) -> str:
-    given = request.headers.get("X-Request-ID", "")
-    return given if SANE_REQUEST_ID.fullmatch(given) else str(uuid.uuid4())
+def get_request_id(request: HttpRequest) -> str:
+    header = request.headers.get("X-Request-ID", "")
+    return header if SANE_REQUEST_ID.fullmatch(header) else str(uuid.uuid4())
 
 
-def client_ip(request: HttpRequest) -> str:
+def get_client_ip(request: HttpRequest) -> str:
     """Return the client's address. Behind a proxy, this is the last one it added, since others can be forged."""
     claimed = request.META.get("REMOTE_ADDR", "")
     if settings.BEHIND_PROXY:

@@ -30,18 +30,18 @@ class CannotInstall(Exception):
     """The message says what is missing and how to get it."""
 
 
-def install_packages(lock: Path, say: Callable[[str], None]) -> None:
-    """Install the packages of a lock file, and call `say` with the progress."""
+def install_packages(lock: Path, report: Callable[[str], None]) -> None:
+    """Install the packages of a lock file, and call `report` with the progress."""
     pip = find_pip()
     install = [*pip, "install", "--require-hashes", "--disable-pip-version-check", "--progress-bar=off", "-r"]
     try:
         run([*install, str(UV_LOCK)])
         uv = [str(PYTHON), "-m", "uv", "pip", "install", "--python", str(PYTHON), "--require-hashes", "--system-certs"]
-        for line in follow([*uv, "-r", str(lock)], uv_environment(pip)):
-            say(line.strip())
+        for line in follow([*uv, "-r", str(lock)], build_uv_environment(pip)):
+            report(line.strip())
     except CannotInstall:
         for number, _ in enumerate(line for line in follow([*install, str(lock)]) if line.startswith("Collecting ")):
-            say(f"{number + 1} fetched")
+            report(f"{number + 1} fetched")
 
 
 def find_pip() -> list[str]:
@@ -60,18 +60,18 @@ def find_pip() -> list[str]:
     )
 
 
-def uv_environment(pip: list[str]) -> Mapping[str, str]:
+def build_uv_environment(pip: list[str]) -> Mapping[str, str]:
     """Return the environment for uv, with the package index and the certificates of pip's configuration."""
-    listed = subprocess.run([*pip, "config", "list"], capture_output=True, text=True, check=False).stdout
+    pip_config = subprocess.run([*pip, "config", "list"], capture_output=True, text=True, check=False).stdout
     # With hashes, it is safe to take a package from whichever index has its version.
-    return {"UV_INDEX_STRATEGY": "unsafe-best-match"} | read_pip_settings(listed) | os.environ
+    return {"UV_INDEX_STRATEGY": "unsafe-best-match"} | read_pip_settings(pip_config) | os.environ
 
 
-def read_pip_settings(listed: str) -> dict[str, str]:
+def read_pip_settings(pip_config: str) -> dict[str, str]:
     """Convert the output of `pip config list` to uv's environment variables."""
     settings = {}
     for source in PIP_SOURCES:
-        for name, value in re.findall(rf"^{source}\.([a-z-]+)=(.+)$", listed, re.MULTILINE):
+        for name, value in re.findall(rf"^{source}\.([a-z-]+)=(.+)$", pip_config, re.MULTILINE):
             if name in UV_SETTINGS:
                 separator = "," if name == "find-links" else " "
                 settings[UV_SETTINGS[name]] = separator.join(ast.literal_eval(value).split())
@@ -79,19 +79,19 @@ def read_pip_settings(listed: str) -> dict[str, str]:
 
 
 def run(command: list[str]) -> None:
-    done = subprocess.run(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=False)
-    if done.returncode:
-        raise CannotInstall(f"{' '.join(command)} failed:\n{done.stdout}")
+    process = subprocess.run(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=False)
+    if process.returncode:
+        raise CannotInstall(f"{' '.join(command)} failed:\n{process.stdout}")
 
 
 def follow(command: list[str], environment: Mapping[str, str] | None = None) -> Iterator[str]:
     """Yield each line that a command prints while it runs."""
-    said: list[str] = []
+    output: list[str] = []
     with subprocess.Popen(
         command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, env=environment
     ) as process:
         for line in process.stdout or ():
-            said.append(line)
+            output.append(line)
             yield line
     if process.returncode:
-        raise CannotInstall("The packages could not be installed:\n" + "".join(said[-20:]))
+        raise CannotInstall("The packages could not be installed:\n" + "".join(output[-20:]))

@@ -16,28 +16,28 @@ IS_INSTALLED = not (PROJECT / "manage.py").exists()
 MAX_SOCKET_FOLDER_LENGTH = 107 - len("/.s.PGSQL.5432")
 
 
-def state_folder() -> Path:
+def get_state_folder() -> Path:
     """Return the folder for data, logs and other files of running processes."""
-    if named := env("STATE_DIR", ""):
-        return Path(named).resolve()
+    if configured := env("STATE_DIR", ""):
+        return Path(configured).resolve()
     if IS_INSTALLED:
         return Path(os.environ.get("XDG_STATE_HOME") or Path.home() / ".local/state", "integration-registry").resolve()
     return (PROJECT / "var").resolve()
 
 
-def servers_folder() -> Path:
+def get_servers_folder() -> Path:
     """Return the folder that PostgreSQL and Valkey are installed to."""
-    return (state_folder() if IS_INSTALLED else VENV) / "servers"
+    return (get_state_folder() if IS_INSTALLED else VENV) / "servers"
 
 
-def socket_folder(state: Path) -> Path:
+def get_socket_folder(state: Path) -> Path:
     """Return the folder for sockets: next to the data, or in the temporary folder if that path would be too long."""
-    near = state / "run"
-    if len(bytes(near)) <= MAX_SOCKET_FOLDER_LENGTH:
-        return near
+    preferred = state / "run"
+    if len(bytes(preferred)) <= MAX_SOCKET_FOLDER_LENGTH:
+        return preferred
     return Path(tempfile.gettempdir()) / f"registry-{hashlib.sha256(bytes(state)).hexdigest()[:16]}"
 
 
-def web_socket(state: Path) -> Path:
+def get_web_socket(state: Path) -> Path:
     """Return the path on which the sockets of the web processes are based."""
-    return socket_folder(state) / "web.sock"
+    return get_socket_folder(state) / "web.sock"

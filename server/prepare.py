@@ -14,8 +14,8 @@ from django.contrib.staticfiles.finders import get_finders
 from django.core.management import CommandError, call_command, get_commands
 from django.db import DatabaseError, connection
 
-from server.environment import flag
-from server.programs import locked
+from server.environment import env_flag
+from server.programs import lock_folder
 from server.progress import step
 
 
@@ -25,15 +25,15 @@ def main() -> int:
     if sys.argv[1:] == ["--static"]:
         return prepare_for_serving()
     try:
-        timed("Creating tables", lambda: quietly("migrate", interactive=False))
+        run_step("Creating tables", lambda: call_quietly("migrate", interactive=False))
         if settings.APP_DATABASE_URL:
-            quietly("grant_app_role")
-        if flag("DEMO", default=True) and "load_demo" in get_commands():
+            call_quietly("grant_app_role")
+        if env_flag("DEMO", default=True) and "load_demo" in get_commands():
             prepare_demo()
         if not (settings.TESTING or settings.DEBUG):
             prepare_static_files()
-    except (DatabaseError, CommandError) as problem:
-        print(f"\n{problem}", file=sys.stderr)
+    except (DatabaseError, CommandError) as error:
+        print(f"\n{error}", file=sys.stderr)
         return 1
     except KeyboardInterrupt:
         return 130
@@ -45,60 +45,60 @@ def prepare_for_serving() -> int:
     root = Path(settings.STATIC_ROOT)
     if not (settings.TESTING or settings.DEBUG) and (not root.exists() or os.access(root, os.W_OK)):
         Path(settings.STATE_DIR).mkdir(parents=True, exist_ok=True, mode=0o700)
-        with locked(root):
+        with lock_folder(root):
             prepare_static_files(clear=False)
     return 0
 
 
 def prepare_demo() -> None:
     """Load the demo once per database, so that later changes by users are kept."""
-    marker = demo_marker()
+    marker = get_demo_marker()
     if not marker.exists():
-        told = io.StringIO()
-        timed("Loading the demo landscape", lambda: call_command("load_demo", stdout=told))
+        output = io.StringIO()
+        run_step("Loading the demo landscape", lambda: call_command("load_demo", stdout=output))
         marker.touch()
-        print_tokens(told.getvalue())
+        print_tokens(output.getvalue())
     if "demo_people" in get_commands():
         call_command("demo_people")
 
 
-def print_tokens(told: str) -> None:
+def print_tokens(output: str) -> None:
     """Print the service tokens, which are only available when they are created."""
-    _, found, tokens = told.partition("Tokens for ")
-    if found:
-        print(found + tokens[: tokens.rfind("Loaded ")])
+    _, heading, tokens = output.partition("Tokens for ")
+    if heading:
+        print(heading + tokens[: tokens.rfind("Loaded ")])
 
 
-def demo_marker() -> Path:
-    where = {name: str(connection.settings_dict[name]) for name in ("NAME", "HOST", "PORT")}
-    return Path(settings.STATE_DIR) / f"demo-loaded-{hashlib.sha256(repr(where).encode()).hexdigest()[:12]}"
+def get_demo_marker() -> Path:
+    database = {name: str(connection.settings_dict[name]) for name in ("NAME", "HOST", "PORT")}
+    return Path(settings.STATE_DIR) / f"demo-loaded-{hashlib.sha256(repr(database).encode()).hexdigest()[:12]}"
 
 
 def prepare_static_files(*, clear: bool = True) -> None:
     """Collect the static files if any has changed. Hashing and compressing them takes longer than all other steps."""
-    present, collected = static_fingerprint(), Path(settings.STATE_DIR) / "static-collected"
+    fingerprint, collected = hash_static_files(), Path(settings.STATE_DIR) / "static-collected"
     manifest = Path(settings.STATIC_ROOT) / "staticfiles.json"
-    if collected.exists() and collected.read_text(encoding="ascii") == present and manifest.exists():
+    if collected.exists() and collected.read_text(encoding="ascii") == fingerprint and manifest.exists():
         return
-    timed("Collecting static files", lambda: quietly("collectstatic", interactive=False, clear=clear))
-    collected.write_text(present, encoding="ascii")
+    run_step("Collecting static files", lambda: call_quietly("collectstatic", interactive=False, clear=clear))
+    collected.write_text(fingerprint, encoding="ascii")
 
 
-def static_fingerprint() -> str:
-    found = hashlib.sha256()
+def hash_static_files() -> str:
+    digest = hashlib.sha256()
     for finder in get_finders():
         for name, storage in sorted(finder.list([]), key=itemgetter(0)):
             state = os.stat(storage.path(name))
-            found.update(f"{name} {state.st_size} {state.st_mtime_ns}\n".encode())
-    return found.hexdigest()
+            digest.update(f"{name} {state.st_size} {state.st_mtime_ns}\n".encode())
+    return digest.hexdigest()
 
 
-def timed(what: str, act: Callable[[], object]) -> None:
-    with step(what, out=sys.stderr):
-        act()
+def run_step(label: str, action: Callable[[], object]) -> None:
+    with step(label, out=sys.stderr):
+        action()
 
 
-def quietly(command: str, **options: bool) -> None:
+def call_quietly(command: str, **options: bool) -> None:
     call_command(command, stdout=io.StringIO(), verbosity=1, **options)
 
 

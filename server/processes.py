@@ -12,7 +12,7 @@ from pathlib import Path
 Process = subprocess.Popen[bytes]
 
 
-class DidNotStart(Exception):
+class StartError(Exception):
     """A server or one of its tools failed. The message ends with its output."""
 
 
@@ -20,15 +20,15 @@ def spawn(
     command: list[str],
     *,
     log: Path,
-    dies_by: signal.Signals,
+    exit_signal: signal.Signals,
     env: Mapping[str, str],
     user: int | None = None,
     cwd: str | Path | None = None,
 ) -> Process:
-    """Start a child process that receives the signal `dies_by` when this process ends for any reason."""
+    """Start a child process that receives the signal `exit_signal` when this process ends for any reason."""
     with log.open("ab") as output:
         return subprocess.Popen(
-            dying_with_parent(command, dies_by),
+            wrap_to_exit_with_parent(command, exit_signal),
             stdin=subprocess.DEVNULL,
             stdout=output,
             stderr=subprocess.STDOUT,
@@ -40,15 +40,15 @@ def spawn(
         )
 
 
-def dying_with_parent(command: list[str], by: signal.Signals) -> list[str]:
-    """Wrap the command so that the kernel sends it `by` when its parent ends. Requires setpriv."""
+def wrap_to_exit_with_parent(command: list[str], exit_signal: signal.Signals) -> list[str]:
+    """Wrap the command so that the kernel sends it `exit_signal` when its parent ends. Requires setpriv."""
     if setpriv := shutil.which("setpriv"):
-        return [setpriv, "--pdeathsig", by.name.removeprefix("SIG"), "--", *command]
+        return [setpriv, "--pdeathsig", exit_signal.name.removeprefix("SIG"), "--", *command]
     return command
 
 
 def start_until_ready(
-    launch: Callable[[], Process], is_ready: Callable[[], bool], *, what: str, log: Path, seconds: float
+    launch: Callable[[], Process], is_ready: Callable[[], bool], *, name: str, log: Path, seconds: float
 ) -> Process:
     """Start a server and wait until it responds. If it ends early, start it again until the time is up."""
     deadline = time.monotonic() + seconds
@@ -61,7 +61,7 @@ def start_until_ready(
             return process
         time.sleep(0.03)
     stop(process, by=signal.SIGTERM)
-    raise DidNotStart(f"{what} did not start within {seconds:.0f} s. The end of {log}:\n{last_lines(log)}")
+    raise StartError(f"{name} did not start within {seconds:.0f} s. The end of {log}:\n{read_last_lines(log)}")
 
 
 def stop(process: Process, *, by: signal.Signals, seconds: float = 8) -> None:
@@ -90,15 +90,15 @@ def kill_group(leader: int) -> None:
         return
 
 
-def last_lines(log: Path, count: int = 15) -> str:
+def read_last_lines(log: Path, count: int = 15) -> str:
     try:
         return "\n".join(log.read_text(errors="replace").splitlines()[-count:])
     except OSError:
         return "(no log)"
 
 
-def free_port() -> int:
+def find_free_port() -> int:
     """Return a port of the loopback interface that nothing listens on."""
-    with socket.socket() as trial:
-        trial.bind(("127.0.0.1", 0))
-        return int(trial.getsockname()[1])
+    with socket.socket() as probe:
+        probe.bind(("127.0.0.1", 0))
+        return int(probe.getsockname()[1])

@@ -10,24 +10,24 @@ from contextlib import contextmanager
 from functools import cache
 from pathlib import Path
 
-from server.places import servers_folder
-from server.processes import DidNotStart
+from server.places import get_servers_folder
+from server.processes import StartError
 from server.progress import step
-from server.unprivileged import folder_for_servers
+from server.unprivileged import find_accessible_folder
 
 CHANNEL = "conda-forge"
 PACKAGES = ("postgresql >=18,<19", "valkey-server >=9,<10")
 STAMP = "installed"
-INSTEAD = """\
+ALTERNATIVES = """\
 To use your own servers, set DATABASE_URL and REDIS_URL. To use an installed PostgreSQL 17 or later, set PG_BIN to the
 folder of its programs."""
 
 
 @cache
-def programs() -> Path:
+def ensure_programs() -> Path:
     """Return the folder of the programs, after installing them if necessary."""
-    folder = folder_for_servers(servers_folder())
-    with locked(folder):
+    folder = find_accessible_folder(get_servers_folder())
+    with lock_folder(folder):
         if not is_installed(folder):
             with step("Installing PostgreSQL and Valkey", out=sys.stderr):
                 install(folder)
@@ -40,7 +40,7 @@ def is_installed(folder: Path) -> bool:
 
 
 @contextmanager
-def locked(folder: Path) -> Iterator[None]:
+def lock_folder(folder: Path) -> Iterator[None]:
     """Make other processes wait that want to install to this folder."""
     folder.mkdir(parents=True, exist_ok=True, mode=0o755)
     descriptor = os.open(folder, os.O_RDONLY)
@@ -56,9 +56,9 @@ def install(folder: Path) -> None:
         shutil.rmtree(leftover) if leftover.is_dir() else leftover.unlink()
     try:
         asyncio.run(download(folder))
-    except Exception as problem:  # the library's errors have no common class
-        raise DidNotStart(
-            f"PostgreSQL and Valkey could not be installed from {CHANNEL}: {problem}\n{INSTEAD}"
+    except Exception as error:  # the library's errors have no common class
+        raise StartError(
+            f"PostgreSQL and Valkey could not be installed from {CHANNEL}: {error}\n{ALTERNATIVES}"
         ) from None
     (folder / STAMP).write_text("\n".join(PACKAGES), encoding="utf-8")
 
@@ -68,5 +68,5 @@ async def download(folder: Path) -> None:
     from rattler import VirtualPackage, solve
     from rattler import install as unpack
 
-    chosen = await solve([CHANNEL], PACKAGES, virtual_packages=VirtualPackage.detect())
-    await unpack(chosen, folder, show_progress=False)
+    records = await solve([CHANNEL], PACKAGES, virtual_packages=VirtualPackage.detect())
+    await unpack(records, folder, show_progress=False)

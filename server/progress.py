@@ -10,24 +10,24 @@ WIDTH = 44
 
 
 @contextmanager
-def step(what: str, *, out: TextIO | None = None) -> Iterator[Callable[[str], None]]:
-    """Print `what`, and at the end the duration. Yields a function that shows intermediate progress on a terminal."""
+def step(label: str, *, out: TextIO | None = None) -> Iterator[Callable[[str], None]]:
+    """Print `label`, and at the end the duration. Yields a function that shows intermediate progress on a terminal."""
     out = out or sys.stdout
     start = time.monotonic()
-    out.write(f"  {what:.<{WIDTH}} ")
+    out.write(f"  {label:.<{WIDTH}} ")
     out.flush()
 
-    def say(how_far: str) -> None:
+    def report(progress: str) -> None:
         if out.isatty():
-            out.write(f"\r\033[K  {what:.<{WIDTH}} {how_far}")
+            out.write(f"\r\033[K  {label:.<{WIDTH}} {progress}")
             out.flush()
 
     try:
-        yield say
+        yield report
     except BaseException:
-        say("")
+        report("")
         out.write("failed\n")
         raise
-    say("")
+    report("")
     out.write(f"{time.monotonic() - start:5.1f} s\n")
     out.flush()

@@ -10,7 +10,7 @@ from server.places import PROJECT
 from server.variables import VARIABLES
 
 READERS = {"env", "flag", "number", "words", "networks", "doors"}
-NOT_FROM_THE_SHELL = {
+SET_BY_IMAGE = {
     *("MODE", "SECRET_KEY", "SIGNING_KEY", "DATABASE_URL", "APP_DATABASE_URL", "REDIS_URL", "METRICS_TOKEN", "PG_BIN"),
     *("HOST", "PORT", "STATE_DIR", "STATIC_ROOT", "WEB_SOCKET", "BEAT_SCHEDULE_FILE", "PROMETHEUS_MULTIPROC_DIR"),
     *("ALLOWED_HOSTS", "CSRF_TRUSTED_ORIGINS", "PUBLIC_URL", "BEHIND_PROXY", "DEMO", "DEBUG"),
@@ -20,41 +20,47 @@ TABLE = r"(?<=\|---\|\n)(?:\|.*\n)*"
 
 
 @cache
-def defaults() -> dict[str, str | None]:
+def collect_defaults() -> dict[str, str | None]:
     """Return every variable that the servers read, with its default if that is a constant."""
-    found: dict[str, str | None] = {}
+    defaults: dict[str, str | None] = {}
     for source in sorted((PROJECT / "server").rglob("*.py")):
         for node in ast.walk(ast.parse(source.read_text("utf-8"))):
             match node:
-                case ast.Call(ast.Name(reader), [ast.Constant(str(name)), *rest], named) if reader in READERS:
-                    given = [*rest, *(each.value for each in named if each.arg == "default"), ast.Constant("")]
-                    if found.get(name) is None:
-                        found[name] = _shown(given[0])
-    return found
+                case ast.Call(ast.Name(reader), [ast.Constant(str(name)), *rest], keywords) if reader in READERS:
+                    candidates = [
+                        *rest,
+                        *(keyword.value for keyword in keywords if keyword.arg == "default"),
+                        ast.Constant(""),
+                    ]
+                    if defaults.get(name) is None:
+                        defaults[name] = _format_default(candidates[0])
+    return defaults
 
 
-def settings_files() -> dict[str, str]:
+def build_settings_files() -> dict[str, str]:
     """Return the text that each file with settings should have."""
-    handed_on = "".join(f"  {name}:\n" for name in VARIABLES if name not in NOT_FROM_THE_SHELL)
-    table = _replaced("docs/reference/settings.md", TABLE, "".join(_rows()))
-    return table | _replaced("docker-compose.yml", r"(?<=&settings\n)(?:  .*\n)*", handed_on)
+    passed_through = "".join(f"  {name}:\n" for name in VARIABLES if name not in SET_BY_IMAGE)
+    table = _replace_in_file("docs/reference/settings.md", TABLE, "".join(_build_rows()))
+    return table | _replace_in_file("docker-compose.yml", r"(?<=&settings\n)(?:  .*\n)*", passed_through)
 
 
-def licences_file() -> dict[str, str]:
-    rows = "".join(f"| {name} | {sbom.licence(each)} |\n" for name, each in sbom.packages().items())
-    return _replaced("docs/reference/licences.md", TABLE, rows)
+def build_licenses_file() -> dict[str, str]:
+    rows = "".join(f"| {name} | {sbom.get_license(package)} |\n" for name, package in sbom.list_packages().items())
+    return _replace_in_file("docs/reference/licences.md", TABLE, rows)
 
 
-def _rows() -> Iterator[str]:
-    for name in VARIABLES | defaults():
-        described = VARIABLES.get(name)
-        default, meaning = described if isinstance(described, tuple) else (defaults().get(name), described)
+def _build_rows() -> Iterator[str]:
+    for name in VARIABLES | collect_defaults():
+        description = VARIABLES.get(name)
+        default, meaning = (
+            description if isinstance(description, tuple) else (collect_defaults().get(name), description)
+        )
         if default is None or meaning is None:
             raise LookupError(f"Describe {name} in server/variables.py, with its default unless that is a constant.")
         yield f"| `{name}` | {default} | {meaning} |\n"
 
 
-def _shown(default: ast.expr) -> str | None:
+def _format_default(default: ast.expr) -> str | None:
     match default:
         case ast.Constant(int(value)):
             return f"`{value:d}`"
@@ -63,12 +69,12 @@ def _shown(default: ast.expr) -> str | None:
     return None
 
 
-def _replaced(file: str, pattern: str, new: str) -> dict[str, str]:
+def _replace_in_file(file: str, pattern: str, new: str) -> dict[str, str]:
     return {file: re.sub(pattern, lambda _: new, (PROJECT / file).read_text("utf-8"), count=1)}
 
 
 if __name__ == "__main__":
     for path, content in (
-        settings_files() | licences_file() | {record_reference.PAGE: record_reference.build_page()}
+        build_settings_files() | build_licenses_file() | {record_reference.PAGE: record_reference.build_page()}
     ).items():
         (PROJECT / path).write_text(content, "utf-8")

@@ -11,13 +11,13 @@ from functools import partial
 from pathlib import Path
 
 from server import web
-from server.environment import BadEnvironment, env, number
+from server.environment import BadEnvironment, env, env_int
 from server.front import web_processes
-from server.logs import log_lines
-from server.places import state_folder, web_socket
-from server.processes import Process, dying_with_parent, stop_all
-from server.programs import locked
-from server.supervise import CannotRun, Child, how, ignore_signals, require_free_port, stop_on_signals
+from server.logs import configure_logging
+from server.places import get_state_folder, get_web_socket
+from server.processes import Process, stop_all, wrap_to_exit_with_parent
+from server.programs import lock_folder
+from server.supervise import CannotRun, Child, describe_exit, ignore_signals, require_free_port, stop_on_signals
 
 log = logging.getLogger("server.serve")
 
@@ -25,60 +25,62 @@ STARTS_WITHIN_S, STOPS_WITHIN_S = 120, 25
 
 
 def main(arguments: list[str]) -> int:
-    log_lines()
+    configure_logging()
     stop_on_signals()
     try:
         # The lock keeps systemd from removing old files in this folder.
-        with tempfile.TemporaryDirectory(prefix="registry-") as own, locked(Path(own)):
-            serve(Path(own), with_front="--without-front" not in arguments)
-    except (CannotRun, BadEnvironment, OSError) as problem:
-        print(problem, file=sys.stderr)
+        with tempfile.TemporaryDirectory(prefix="registry-") as folder, lock_folder(Path(folder)):
+            serve(Path(folder), with_front="--without-front" not in arguments)
+    except (CannotRun, BadEnvironment, OSError) as error:
+        print(error, file=sys.stderr)
         return 1
     except KeyboardInterrupt:
         pass
     return 0
 
 
-def serve(own: Path, *, with_front: bool) -> None:
-    webs = [child("web") for _ in range(number("WEB_PROCESSES", default=2, least=1))]
-    fronts = [child("front")] if with_front else []
+def serve(folder: Path, *, with_front: bool) -> None:
+    webs = [make_child("web") for _ in range(env_int("WEB_PROCESSES", default=2, minimum=1))]
+    fronts = [make_child("front")] if with_front else []
     if with_front:
         env("DATABASE_URL"), env("REDIS_URL")
-        require_free_port(env("HOST", "127.0.0.1"), number("PORT", default=8000))
-    sockets = os.environ.setdefault("WEB_SOCKET", str(own / "web.sock" if with_front else web_socket(state_folder())))
-    os.environ.setdefault("PROMETHEUS_MULTIPROC_DIR", str(own))
-    os.environ.setdefault("DATABASE_POOL_SIZE", env("DATABASE_POOL_SIZE", str(number("WEB_THREADS", default=8) + 2)))
+        require_free_port(env("HOST", "127.0.0.1"), env_int("PORT", default=8000))
+    sockets = os.environ.setdefault(
+        "WEB_SOCKET", str(folder / "web.sock" if with_front else get_web_socket(get_state_folder()))
+    )
+    os.environ.setdefault("PROMETHEUS_MULTIPROC_DIR", str(folder))
+    os.environ.setdefault("DATABASE_POOL_SIZE", env("DATABASE_POOL_SIZE", str(env_int("WEB_THREADS", default=8) + 2)))
     if subprocess.run([sys.executable, "-m", "server.prepare", "--static"], check=False).returncode:
         raise CannotRun("The static files could not be collected. See above.")
     try:
-        for each in webs:
-            each.start()
+        for child in webs:
+            child.start()
         wait_until_live(webs, Path(sockets))
-        for each in fronts:
-            each.start()
+        for child in fronts:
+            child.start()
         watch([*webs, *fronts])
     finally:
         ignore_signals()
         for group in (fronts, webs):
-            stop_all([(each.process, signal.SIGTERM) for each in group if each.process], seconds=STOPS_WITHIN_S)
+            stop_all([(child.process, signal.SIGTERM) for child in group if child.process], seconds=STOPS_WITHIN_S)
 
 
-def child(name: str) -> Child:
+def make_child(name: str) -> Child:
     return Child(name, partial(launch, f"server.{name}"), Path("/dev/stderr"))
 
 
 def launch(module: str) -> Process:
-    command = dying_with_parent([sys.executable, "-m", module], signal.SIGTERM)
+    command = wrap_to_exit_with_parent([sys.executable, "-m", module], signal.SIGTERM)
     return subprocess.Popen(command, stdin=subprocess.DEVNULL, start_new_session=True)
 
 
 def wait_until_live(webs: list[Child], base: Path) -> None:
     """Wait for the web processes, so that the port only opens when all requests can be answered."""
     deadline = time.monotonic() + STARTS_WITHIN_S
-    for each in webs:
-        assert each.process
-        while not web.is_live(web_processes.own_socket(base, each.process.pid)):
-            if each.has_ended or time.monotonic() > deadline:
+    for child in webs:
+        assert child.process
+        while not web.is_live(web_processes.get_process_socket(base, child.process.pid)):
+            if child.has_ended or time.monotonic() > deadline:
                 raise CannotRun("A web process did not start. See above.")
             time.sleep(0.2)
 
@@ -87,13 +89,18 @@ def watch(children: list[Child]) -> None:
     while True:
         time.sleep(0.2)
         now = time.monotonic()
-        for each in children:
-            if each.process and each.has_ended and not each.due_at:
-                wait_s = each.plan_restart(now)
-                log.error("%s ended (%s); it starts again in %.0f s", each.name, how(each.process.returncode), wait_s)
-            elif each.due_at and now >= each.due_at:
-                each.due_at = 0.0
-                each.start()
+        for child in children:
+            if child.process and child.has_ended and not child.due_at:
+                wait_s = child.plan_restart(now)
+                log.error(
+                    "%s ended (%s); it starts again in %.0f s",
+                    child.name,
+                    describe_exit(child.process.returncode),
+                    wait_s,
+                )
+            elif child.due_at and now >= child.due_at:
+                child.due_at = 0.0
+                child.start()
 
 
 if __name__ == "__main__":

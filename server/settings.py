@@ -7,19 +7,19 @@ from typing import Any
 from server import garbage_collection, single_sign_on
 from server.environment import (
     BadEnvironment,
-    database,
-    doors,
     env,
-    flag,
-    kept_secret,
-    mail,
-    networks,
-    number,
-    redis_address,
+    env_endpoints,
+    env_flag,
+    env_int,
+    env_list,
+    env_networks,
+    load_or_create_secret,
+    parse_database_url,
+    parse_mail_url,
+    parse_redis_url,
     require_keys,
-    words,
 )
-from server.places import PROJECT, servers_folder, socket_folder, state_folder
+from server.places import PROJECT, get_servers_folder, get_socket_folder, get_state_folder
 
 garbage_collection.tune()
 
@@ -29,19 +29,23 @@ if MODE not in {"development", "production", "test"}:
     raise BadEnvironment(f"MODE is {MODE!r}; write development or production.")
 PRODUCTION = MODE == "production"
 TESTING = MODE == "test"
-DEBUG = flag("DEBUG", default=False) and not PRODUCTION
+DEBUG = env_flag("DEBUG", default=False) and not PRODUCTION
 
 # Data, logs and secrets of a development server. Nothing else is written within the project.
-STATE_DIR = state_folder()
+STATE_DIR = get_state_folder()
 if not PRODUCTION:
     STATE_DIR.mkdir(parents=True, exist_ok=True, mode=0o700)
 
-SECRET_KEY = env("SECRET_KEY") if PRODUCTION else env("SECRET_KEY", "") or kept_secret(STATE_DIR / "secret_key")
+SECRET_KEY = (
+    env("SECRET_KEY") if PRODUCTION else env("SECRET_KEY", "") or load_or_create_secret(STATE_DIR / "secret_key")
+)
 # The Ed25519 key for signatures and releases: 32 bytes as 64 hexadecimal digits.
-SIGNING_KEY = env("SIGNING_KEY") if PRODUCTION else env("SIGNING_KEY", "") or kept_secret(STATE_DIR / "signing_key")
+SIGNING_KEY = (
+    env("SIGNING_KEY") if PRODUCTION else env("SIGNING_KEY", "") or load_or_create_secret(STATE_DIR / "signing_key")
+)
 
-ALLOWED_HOSTS = words("ALLOWED_HOSTS", default=None if PRODUCTION else "localhost,127.0.0.1,[::1],testserver")
-CSRF_TRUSTED_ORIGINS = words("CSRF_TRUSTED_ORIGINS")
+ALLOWED_HOSTS = env_list("ALLOWED_HOSTS", default=None if PRODUCTION else "localhost,127.0.0.1,[::1],testserver")
+CSRF_TRUSTED_ORIGINS = env_list("CSRF_TRUSTED_ORIGINS")
 
 INSTALLED_APPS = [
     "registry",
@@ -65,8 +69,8 @@ INSTALLED_APPS = [
 ]
 
 MIDDLEWARE = [
-    "server.middleware.RequestLine",
-    "server.middleware.SecurityHeaders",
+    "server.middleware.RequestLogMiddleware",
+    "server.middleware.SecurityHeadersMiddleware",
     "api.monitoring.metrics.RequestMetricsMiddleware",
     "api.problems.ProblemMiddleware",
     "django_htmx.middleware.HtmxMiddleware",
@@ -79,7 +83,7 @@ MIDDLEWARE = [
     "django.contrib.messages.middleware.MessageMiddleware",
     "django.middleware.clickjacking.XFrameOptionsMiddleware",
     "allauth.account.middleware.AccountMiddleware",
-    "server.access.Access",
+    "server.access.AccessMiddleware",
     "console.error_pages.DomainErrorMiddleware",
 ]
 
@@ -104,22 +108,22 @@ TEMPLATES = [
 
 # --- servers -----------------------------------------------------------------------------------------------------
 
-_sockets = socket_folder(STATE_DIR)
-_here = None if PRODUCTION else f"postgresql:///registry?host={_sockets}&user=registry"
-DATABASES = {"default": database(env("DATABASE_URL", _here))}
+_sockets = get_socket_folder(STATE_DIR)
+_local_database_url = None if PRODUCTION else f"postgresql:///registry?host={_sockets}&user=registry"
+DATABASES = {"default": parse_database_url(env("DATABASE_URL", _local_database_url))}
 # The URL for the web processes and workers, if they do not connect as the owner of the tables. See grant_app_role.
 APP_DATABASE_URL = env("APP_DATABASE_URL", "")
-_pool_size = number("DATABASE_POOL_SIZE", default=0)
+_pool_size = env_int("DATABASE_POOL_SIZE", default=0)
 if _pool_size:
     # Web threads are short-lived. The pool keeps their connections, and checks each connection before reusing it.
     DATABASES["default"]["OPTIONS"]["pool"] = {"min_size": 1, "max_size": _pool_size, "timeout": 10}
 else:
     DATABASES["default"] |= {"CONN_MAX_AGE": 60, "CONN_HEALTH_CHECKS": True}
 DATABASES["default"]["OPTIONS"].setdefault("connect_timeout", 5)
-_programs = servers_folder() / "bin"
+_programs = get_servers_folder() / "bin"
 PG_BIN = env("PG_BIN", str(_programs) if not PRODUCTION and _programs.exists() else "")
 
-REDIS = redis_address(env("REDIS_URL", None if PRODUCTION else f"unix://{_sockets}/valkey.sock"))
+REDIS = parse_redis_url(env("REDIS_URL", None if PRODUCTION else f"unix://{_sockets}/valkey.sock"))
 REDIS_URL = REDIS.client
 CACHES = {
     "default": {
@@ -144,15 +148,15 @@ AUTH_PASSWORD_VALIDATORS = [
     for name in ("UserAttributeSimilarityValidator", "MinimumLengthValidator", "CommonPasswordValidator")
 ]
 # Single sign-on with OpenID Connect. See docs/guides/sign-in.md.
-OIDC_ISSUER = single_sign_on.issuer(env("OIDC_ISSUER", ""))
+OIDC_ISSUER = single_sign_on.validate_issuer(env("OIDC_ISSUER", ""))
 OIDC_CLIENT_ID = env("OIDC_CLIENT_ID", None if OIDC_ISSUER else "")
 OIDC_CLIENT_SECRET = env("OIDC_CLIENT_SECRET", "")
 OIDC_NAME = env("OIDC_NAME", "single sign-on")
-OIDC_SCOPES = words("OIDC_SCOPES", default="profile,email")
+OIDC_SCOPES = env_list("OIDC_SCOPES", default="profile,email")
 OIDC_GROUPS_CLAIM = env("OIDC_GROUPS_CLAIM", "groups")
-OIDC_GROUPS = single_sign_on.group_mapping(env("OIDC_GROUPS", ""))
+OIDC_GROUPS = single_sign_on.parse_group_mapping(env("OIDC_GROUPS", ""))
 # Public keys of retired signing keys, 64 hexadecimal digits each, for verifying old signatures.
-RETIRED_PUBLIC_KEYS = words("RETIRED_PUBLIC_KEYS")
+RETIRED_PUBLIC_KEYS = env_list("RETIRED_PUBLIC_KEYS")
 require_keys("SIGNING_KEY", SIGNING_KEY)
 require_keys("RETIRED_PUBLIC_KEYS", *RETIRED_PUBLIC_KEYS)
 if TESTING:
@@ -166,18 +170,18 @@ CSRF_COOKIE_HTTPONLY = True
 CSRF_FAILURE_VIEW = "console.accounts.session.handle_csrf_failure"
 
 # The number of days between reminders for a review that is not signed.
-REMIND_AFTER_DAYS = number("REMIND_AFTER_DAYS", default=3)
-REPORT_EVERY_SECONDS = number("REPORT_EVERY_SECONDS", default=30, least=30)
-NOTICE_RETENTION_DAYS = number("NOTICE_RETENTION_DAYS", default=180, least=1)
+REMIND_AFTER_DAYS = env_int("REMIND_AFTER_DAYS", default=3)
+REPORT_EVERY_SECONDS = env_int("REPORT_EVERY_SECONDS", default=30, minimum=30)
+NOTICE_RETENTION_DAYS = env_int("NOTICE_RETENTION_DAYS", default=180, minimum=1)
 # Internal networks that webhooks can reach, such as 10.1.0.0/16. Otherwise, only public addresses are allowed.
-WEBHOOK_NETWORKS = networks("WEBHOOK_NETWORKS")
+WEBHOOK_NETWORKS = env_networks("WEBHOOK_NETWORKS")
 PROMETHEUS_URL = env("PROMETHEUS_URL", "")
 PROMETHEUS_TOKEN = env("PROMETHEUS_TOKEN", "")
-SOURCE_NETWORKS = networks("SOURCE_NETWORKS")
-CHECK_NETWORKS = networks("CHECK_NETWORKS")
+SOURCE_NETWORKS = env_networks("SOURCE_NETWORKS")
+CHECK_NETWORKS = env_networks("CHECK_NETWORKS")
 CHECK_SECRETS = env("CHECK_SECRETS", "/run/secrets/checks")
 # Networks of the brokers with dead letters, such as 10.1.0.0/16:5672. BROKER_SECRETS is the folder of their passwords.
-BROKER_NETWORKS = doors("BROKER_NETWORKS", "" if PRODUCTION else "127.0.0.0/8:*,[::1/128]:*")
+BROKER_NETWORKS = env_endpoints("BROKER_NETWORKS", "" if PRODUCTION else "127.0.0.0/8:*,[::1/128]:*")
 BROKER_SOCKETS = [] if PRODUCTION else [str(_sockets)]
 BROKER_SECRETS = env("BROKER_SECRETS", "/run/secrets/brokers" if PRODUCTION else str(STATE_DIR / "brokers"))
 # The address at which users reach the registry, for links in e-mails.
@@ -185,7 +189,7 @@ PUBLIC_URL = env("PUBLIC_URL", "" if PRODUCTION else f"http://127.0.0.1:{env('PO
 DEFAULT_FROM_EMAIL = env("EMAIL_FROM", "registry@localhost")
 EMAIL_TIMEOUT = 10
 if _email_url := env("EMAIL_URL", ""):
-    globals().update(mail(_email_url))
+    globals().update(parse_mail_url(_email_url))
 else:
     EMAIL_BACKEND = "django.core.mail.backends.filebased.EmailBackend"
     EMAIL_FILE_PATH = STATE_DIR / "mail"
@@ -197,14 +201,14 @@ SECURE_REFERRER_POLICY = "same-origin"
 SECURE_CONTENT_TYPE_NOSNIFF = True
 SECURE_CROSS_ORIGIN_OPENER_POLICY = "same-origin"
 if PRODUCTION:
-    SESSION_COOKIE_SECURE = CSRF_COOKIE_SECURE = flag("HTTPS", default=True)
-    SECURE_HSTS_SECONDS = number("HSTS_SECONDS", default=365 * 24 * 60 * 60) if SESSION_COOKIE_SECURE else 0
-    SECURE_HSTS_INCLUDE_SUBDOMAINS = flag("HSTS_SUBDOMAINS", default=False)
-    SECURE_HSTS_PRELOAD = flag("HSTS_PRELOAD", default=False)
-    SECURE_SSL_REDIRECT = flag("HTTPS_REDIRECT", default=SESSION_COOKIE_SECURE)
+    SESSION_COOKIE_SECURE = CSRF_COOKIE_SECURE = env_flag("HTTPS", default=True)
+    SECURE_HSTS_SECONDS = env_int("HSTS_SECONDS", default=365 * 24 * 60 * 60) if SESSION_COOKIE_SECURE else 0
+    SECURE_HSTS_INCLUDE_SUBDOMAINS = env_flag("HSTS_SUBDOMAINS", default=False)
+    SECURE_HSTS_PRELOAD = env_flag("HSTS_PRELOAD", default=False)
+    SECURE_SSL_REDIRECT = env_flag("HTTPS_REDIRECT", default=SESSION_COOKIE_SECURE)
     # Health probes and Prometheus connect directly, without the proxy that terminates TLS.
     SECURE_REDIRECT_EXEMPT = [r"^healthz/", r"^metrics$"]
-BEHIND_PROXY = flag("BEHIND_PROXY", default=False)
+BEHIND_PROXY = env_flag("BEHIND_PROXY", default=False)
 if BEHIND_PROXY:
     # Only safe if the proxy always sets or removes these headers itself.
     SECURE_PROXY_SSL_HEADER = ("HTTP_X_FORWARDED_PROTO", "https")
@@ -240,7 +244,7 @@ WHITENOISE_USE_FINDERS = WHITENOISE_AUTOREFRESH = TESTING or DEBUG
 
 # --- the machine's face ------------------------------------------------------------------------------------------
 
-API_REQUESTS_PER_MINUTE = number("API_REQUESTS_PER_MINUTE", default=0 if TESTING else 3_000)
+API_REQUESTS_PER_MINUTE = env_int("API_REQUESTS_PER_MINUTE", default=0 if TESTING else 3_000)
 REST_FRAMEWORK: dict[str, Any] = {
     "DEFAULT_SCHEMA_CLASS": "drf_spectacular.openapi.AutoSchema",
     "DEFAULT_AUTHENTICATION_CLASSES": [
@@ -276,12 +280,12 @@ SPECTACULAR_SETTINGS: dict[str, Any] = {
     ],
 }
 # By default, /metrics only answers this machine. Set METRICS_TOKEN, or METRICS_OPEN if only Prometheus can reach it.
-METRICS_OPEN = flag("METRICS_OPEN", default=False)
+METRICS_OPEN = env_flag("METRICS_OPEN", default=False)
 METRICS_TOKEN = env("METRICS_TOKEN", "")
 
 # --- tasks -------------------------------------------------------------------------------------------------------
 
-REDRIVE_LEASE_SECONDS = number("REDRIVE_LEASE_SECONDS", default=60)
+REDRIVE_LEASE_SECONDS = env_int("REDRIVE_LEASE_SECONDS", default=60)
 """The time after which the messages of an unresponsive worker become uncertain."""
 
 CELERY_BROKER_URL = REDIS.celery
@@ -289,44 +293,44 @@ CELERY_TASK_IGNORE_RESULT = True
 CELERY_TASK_ACKS_LATE = True
 CELERY_TASK_TIME_LIMIT = 300
 CELERY_WORKER_HIJACK_ROOT_LOGGER = False
-CELERY_WORKER_CONCURRENCY = number("WORKER_PROCESSES", default=4, least=1)
+CELERY_WORKER_CONCURRENCY = env_int("WORKER_PROCESSES", default=4, minimum=1)
 CELERY_WORKER_PREFETCH_MULTIPLIER = 1
 CELERY_BROKER_CONNECTION_RETRY_ON_STARTUP = True
 CELERY_BROKER_TRANSPORT_OPTIONS = {"visibility_timeout": 600, "global_keyprefix": "registry:"}
 CELERY_TASK_ALWAYS_EAGER = False
 
 
-def every(seconds: float, task: str) -> dict[str, Any]:
+def schedule_every(seconds: float, task: str) -> dict[str, Any]:
     """Schedule a task that expires when the next one is due."""
     return {"task": f"registry.tasks.{task}", "schedule": seconds, "options": {"expires": seconds}}
 
 
 # Pending work is stored in PostgreSQL. Beat only triggers its processing, so a lost trigger just causes a short delay.
 CELERY_BEAT_SCHEDULE = {
-    "deliver the outbox": every(10.0, "deliver_outbox"),
-    "end overrides and make scheduled releases": every(5.0, "keep_time"),
-    "take dead letters in": every(10.0, "harvest"),
-    "count how far consumers are behind": every(60.0, "count_consumer_lags"),
-    "count dead letters": every(60.0, "count_depths"),
-    "check the books of dead letters": every(60.0, "check_books"),
-    "prune dead letters": every(60.0 * 10, "prune_letters"),
-    "forget instances that are gone": every(60.0 * 10, "prune_instances"),
-    "prune the results of test scenarios": every(60.0 * 60, "prune_scenario_results"),
-    "prune alerts": every(60.0 * 60, "prune_alerts"),
-    "take a snapshot of the traffic": every(60.0 * 10, "take_traffic_snapshot"),
-    "read the results of Pact brokers": every(60.0 * 15, "read_pact_brokers"),
-    "run synthetic checks": every(10.0, "run_synthetic_checks"),
-    "prune the results of synthetic checks": every(60.0 * 60, "prune_synthetic_checks"),
-    "deliver to webhooks": every(10.0, "deliver_webhooks"),
-    "prune deliveries": every(60.0 * 60, "prune_deliveries"),
-    "go on with redrives": every(5.0, "drive_redrives"),
-    "remind of reviews": every(60.0 * 5, "remind"),
-    "prune the outbox": every(60.0 * 60, "prune_outbox"),
-    "look at all integrations together": every(60.0, "survey"),
-    "look again at old records": every(60.0, "recheck"),
-    "read followed sources": every(60.0, "read_followed_sources"),
-    "prune the uploads": every(60.0 * 60, "prune_uploads"),
-    "prune sessions, notices and e-mail files": every(60.0 * 60, "clean_up_old"),
+    "deliver the outbox": schedule_every(10.0, "deliver_outbox"),
+    "end overrides and make scheduled releases": schedule_every(5.0, "keep_time"),
+    "take dead letters in": schedule_every(10.0, "harvest"),
+    "count how far consumers are behind": schedule_every(60.0, "count_consumer_lags"),
+    "count dead letters": schedule_every(60.0, "count_depths"),
+    "check the books of dead letters": schedule_every(60.0, "check_books"),
+    "prune dead letters": schedule_every(60.0 * 10, "prune_letters"),
+    "forget instances that are gone": schedule_every(60.0 * 10, "prune_instances"),
+    "prune the results of test scenarios": schedule_every(60.0 * 60, "prune_scenario_results"),
+    "prune alerts": schedule_every(60.0 * 60, "prune_alerts"),
+    "take a snapshot of the traffic": schedule_every(60.0 * 10, "take_traffic_snapshot"),
+    "read the results of Pact brokers": schedule_every(60.0 * 15, "read_pact_brokers"),
+    "run synthetic checks": schedule_every(10.0, "run_synthetic_checks"),
+    "prune the results of synthetic checks": schedule_every(60.0 * 60, "prune_synthetic_checks"),
+    "deliver to webhooks": schedule_every(10.0, "deliver_webhooks"),
+    "prune deliveries": schedule_every(60.0 * 60, "prune_deliveries"),
+    "go on with redrives": schedule_every(5.0, "drive_redrives"),
+    "remind of reviews": schedule_every(60.0 * 5, "remind"),
+    "prune the outbox": schedule_every(60.0 * 60, "prune_outbox"),
+    "look at all integrations together": schedule_every(60.0, "survey"),
+    "look again at old records": schedule_every(60.0, "recheck"),
+    "read followed sources": schedule_every(60.0, "read_followed_sources"),
+    "prune the uploads": schedule_every(60.0 * 60, "prune_uploads"),
+    "prune sessions, notices and e-mail files": schedule_every(60.0 * 60, "clean_up_old"),
 }
 CELERY_BEAT_SCHEDULE_FILENAME = env("BEAT_SCHEDULE_FILE", str(STATE_DIR / "beat-schedule"))
 

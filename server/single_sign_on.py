@@ -9,7 +9,7 @@ from server.environment import BadEnvironment
 GRANT = re.compile(r"external|role:.+|(?:team|lead):[a-z0-9.-]+")
 
 
-def issuer(url: str) -> str:
+def validate_issuer(url: str) -> str:
     """Return the provider's address. It needs TLS, which is what proves that its answers are genuine."""
     parts = urlsplit(url)
     is_local = parts.scheme == "http" and parts.hostname in ("localhost", "127.0.0.1", "::1")
@@ -18,15 +18,15 @@ def issuer(url: str) -> str:
     return url
 
 
-def group_mapping(text: str) -> dict[str, list[str]]:
+def parse_group_mapping(text: str) -> dict[str, list[str]]:
     """Return what each group of the provider grants."""
     try:
         mapping = json.loads(text or "{}")
     except ValueError:
         mapping = None
-    if not isinstance(mapping, dict) or not all(isinstance(each, list) for each in mapping.values()):
+    if not isinstance(mapping, dict) or not all(isinstance(grants, list) for grants in mapping.values()):
         raise BadEnvironment('OIDC_GROUPS must be JSON such as {"payments-dev": ["role:architects", "team:payments"]}.')
-    for grant in (each for grants in mapping.values() for each in grants):
+    for grant in (entry for grants in mapping.values() for entry in grants):
         if not GRANT.fullmatch(str(grant)):
             raise BadEnvironment(f"OIDC_GROUPS contains {grant!r}; write role:NAME, team:NAME, lead:NAME or external.")
     return mapping

@@ -16,19 +16,19 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from types import FrameType
 
-from server.embedded import Postgres, Valkey, postgres_bin, valkey_server
-from server.environment import BadEnvironment, env, number
+from server.embedded import Postgres, Valkey, find_postgres_bin, find_valkey_server
+from server.environment import BadEnvironment, env, env_int
 from server.logs import rotate
-from server.places import IS_INSTALLED, PROJECT, socket_folder, state_folder, web_socket
-from server.processes import DidNotStart, Process, dying_with_parent, last_lines, spawn, stop_all
+from server.places import IS_INSTALLED, PROJECT, get_socket_folder, get_state_folder, get_web_socket
+from server.processes import Process, StartError, read_last_lines, spawn, stop_all, wrap_to_exit_with_parent
 from server.progress import step
-from server.unprivileged import postgres_home
+from server.unprivileged import get_postgres_home
 from server.watchdog import Watchdog
 
 FIRST_WAIT_S = 1.0
 MAX_WAIT_S = 30.0
 # After running this long, a process is considered stable, and its next failure starts with a short delay again.
-WELL_AFTER_S = 60.0
+STABLE_AFTER_S = 60.0
 
 
 class CannotRun(Exception):
@@ -42,7 +42,7 @@ class Child:
     name: str
     launch: Callable[[], Process]
     log: Path
-    ends_by: signal.Signals = signal.SIGTERM
+    stop_signal: signal.Signals = signal.SIGTERM
     process: Process | None = None
     due_at: float = 0.0
     started_at: float = 0.0
@@ -58,7 +58,7 @@ class Child:
 
     def plan_restart(self, now: float) -> float:
         """Schedule the restart, and return the delay in seconds."""
-        if now - self.started_at > WELL_AFTER_S:
+        if now - self.started_at > STABLE_AFTER_S:
             self.wait_s = FIRST_WAIT_S
         planned, self.wait_s = self.wait_s, min(self.wait_s * 2, MAX_WAIT_S)
         self.due_at = now + planned
@@ -91,20 +91,20 @@ class Supervisor:
         self.environment |= {"STATE_DIR": str(self.state), "PYTHONUNBUFFERED": "1"}
         self.environment.setdefault("DJANGO_SETTINGS_MODULE", "server.settings")
         self.start_servers()
-        people = self.prepare()
+        demo_info = self.prepare()
         self.start_workers()
-        return people
+        return demo_info
 
     def start_servers(self) -> None:
-        home = postgres_home(self.state)
-        sockets = socket_folder(self.state) if home == self.state else home / "run"
+        home = get_postgres_home(self.state)
+        sockets = get_socket_folder(self.state) if home == self.state else home / "run"
         if not os.environ.get("DATABASE_URL"):
-            postgres_bin()  # installs it at the first start
+            find_postgres_bin()  # installs it at the first start
             postgres = Postgres(home / "postgres", sockets, self.logs / "postgres.log")
-            self.servers.append(Child("PostgreSQL", postgres.start, postgres.log, ends_by=signal.SIGINT))
+            self.servers.append(Child("PostgreSQL", postgres.start, postgres.log, stop_signal=signal.SIGINT))
             self.environment |= {"DATABASE_URL": postgres.url, "APP_DATABASE_URL": postgres.app_url}
         if not os.environ.get("REDIS_URL"):
-            valkey_server()
+            find_valkey_server()
             valkey = Valkey(self.state / "valkey", sockets, self.logs / "valkey.log")
             self.servers.append(Child("Valkey", valkey.start, valkey.log))
             self.environment["REDIS_URL"] = valkey.url
@@ -113,8 +113,8 @@ class Supervisor:
                 self.start_child(child)
 
     def prepare(self) -> str:
-        done = subprocess.run(
-            dying_with_parent([sys.executable, "-m", "server.prepare"], signal.SIGTERM),
+        process = subprocess.run(
+            wrap_to_exit_with_parent([sys.executable, "-m", "server.prepare"], signal.SIGTERM),
             stdout=subprocess.PIPE,
             stderr=sys.stdout,
             env=self.environment,
@@ -122,18 +122,18 @@ class Supervisor:
             text=True,
             check=False,
         )
-        if done.returncode:
+        if process.returncode:
             raise CannotRun("The registry could not start. See above.")
-        return done.stdout
+        return process.stdout
 
     def start_workers(self) -> None:
         python = [sys.executable, "-m"]
         celery = [*python, "celery", "--app=server.celery", "--quiet"]
         beat_file = self.state / "beat-schedule"
-        place = {"HOST": self.host, "PORT": str(self.port)}
-        self.environment["WEB_SOCKET"] = str(web_socket(self.state))
+        address = {"HOST": self.host, "PORT": str(self.port)}
+        self.environment["WEB_SOCKET"] = str(get_web_socket(self.state))
         self.add_worker("web", [*python, "server.web"], {"DATABASE_POOL_SIZE": "10"})
-        self.add_worker("front", [*python, "server.front"], place)
+        self.add_worker("front", [*python, "server.front"], address)
         self.add_worker("worker", [*celery, "worker", "--concurrency=2", "--loglevel=INFO", "--without-mingle"])
         self.add_worker("beat", [*celery, "beat", "--loglevel=INFO", "--pidfile=", f"--schedule={beat_file}"])
         web, front, *others = self.workers
@@ -145,38 +145,38 @@ class Supervisor:
             for child in others:
                 self.start_child(child)
 
-    def add_worker(self, name: str, command: list[str], more: dict[str, str] | None = None) -> None:
+    def add_worker(self, name: str, command: list[str], extra_environment: dict[str, str] | None = None) -> None:
         log = self.logs / f"{name}.log"
-        environment = self.environment | (more or {})
+        environment = self.environment | (extra_environment or {})
         # Only migrations connect as the owner of the tables.
         environment["DATABASE_URL"] = environment.pop("APP_DATABASE_URL", "") or environment.get("DATABASE_URL", "")
-        launch = functools.partial(spawn, command, log=log, dies_by=signal.SIGTERM, env=environment, cwd=PROJECT)
+        launch = functools.partial(spawn, command, log=log, exit_signal=signal.SIGTERM, env=environment, cwd=PROJECT)
         self.workers.append(Child(name, launch, log))
 
     def start_child(self, child: Child) -> None:
         child.start()
         assert child.process
-        self.watchdog.watch(child.process.pid, child.ends_by)
+        self.watchdog.watch(child.process.pid, child.stop_signal)
 
     def wait_for_web(self, seconds: float = 90) -> None:
         web, front = self.workers[:2]
         deadline = time.monotonic() + seconds
         while time.monotonic() < deadline and not (web.has_ended or front.has_ended):
-            if answers(f"http://{self.url.split('/')[2]}/healthz/live"):
+            if is_responding(f"http://{self.url.split('/')[2]}/healthz/live"):
                 return
             time.sleep(0.1)
         log = front.log if front.has_ended else web.log
-        raise DidNotStart(f"The web server did not start. The end of {log}:\n{last_lines(log)}")
+        raise StartError(f"The web server did not start. The end of {log}:\n{read_last_lines(log)}")
 
     def watch(self) -> None:
         """Restart processes that end, in an endless loop."""
         while True:
             for child in (*self.servers, *self.workers):
-                self.look_after(child)
+                self.restart_if_ended(child)
                 rotate(child.log)
             time.sleep(0.2)
 
-    def look_after(self, child: Child) -> None:
+    def restart_if_ended(self, child: Child) -> None:
         now = time.monotonic()
         if not child.has_ended:
             return
@@ -184,56 +184,58 @@ class Supervisor:
         if not child.due_at:
             self.watchdog.forget(child.process.pid)
             wait_s = child.plan_restart(now)
-            say(f"{child.name} ended ({how(child.process.returncode)}); it starts again in {wait_s:.0f} s. {child.log}")
+            print_status(
+                f"{child.name} ended ({describe_exit(child.process.returncode)}); it starts again in {wait_s:.0f} s. {child.log}"
+            )
         elif now >= child.due_at:
             child.due_at = 0.0
             try:
                 self.start_child(child)
-            except DidNotStart as problem:
-                say(str(problem))
+            except StartError as error:
+                print_status(str(error))
 
     def stop(self) -> None:
         for group in (self.workers, self.servers):
-            stop_all([(child.process, child.ends_by) for child in reversed(group) if child.process])
+            stop_all([(child.process, child.stop_signal) for child in reversed(group) if child.process])
         self.watchdog.dismiss()
 
 
-def answers(url: str) -> bool:
+def is_responding(url: str) -> bool:
     """Whether a web process responds, even with an error. The front answers 502 or 503 if there is no web process."""
     try:
         with urllib.request.urlopen(url, timeout=2):  # noqa: S310 - our own address
             return True
-    except urllib.error.HTTPError as refusal:
-        refusal.close()
-        return refusal.code not in {502, 503}
+    except urllib.error.HTTPError as error:
+        error.close()
+        return error.code not in {502, 503}
     except OSError:
         return False
 
 
-def how(code: int) -> str:
+def describe_exit(code: int) -> str:
     return f"signal {signal.Signals(-code).name}" if code < 0 else f"code {code}"
 
 
-def say(what: str) -> None:
-    print(f"{time.strftime('%H:%M:%S')} {what}", flush=True)
+def print_status(text: str) -> None:
+    print(f"{time.strftime('%H:%M:%S')} {text}", flush=True)
 
 
 def require_free_port(host: str, port: int) -> None:
     family = socket.AF_INET6 if ":" in host else socket.AF_INET
-    with socket.socket(family, socket.SOCK_STREAM) as trial:
-        trial.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+    with socket.socket(family, socket.SOCK_STREAM) as probe:
+        probe.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
         try:
-            trial.bind((host, port))
-        except OSError as problem:
-            if problem.errno == errno.EADDRINUSE:
-                why = f"Port {port} of {host} is in use. Choose another: PORT={port + 1}"
-                why += "" if IS_INSTALLED else " make run"
+            probe.bind((host, port))
+        except OSError as error:
+            if error.errno == errno.EADDRINUSE:
+                reason = f"Port {port} of {host} is in use. Choose another: PORT={port + 1}"
+                reason += "" if IS_INSTALLED else " make run"
             else:
-                why = f"Port {port} of {host} cannot be opened: {problem.strerror}. Set HOST and PORT."
-            raise CannotRun(why) from None
+                reason = f"Port {port} of {host} cannot be opened: {error.strerror}. Set HOST and PORT."
+            raise CannotRun(reason) from None
 
 
-def be_alone(state: Path) -> None:
+def lock_state_folder(state: Path) -> None:
     """Lock the state folder, so that two supervisors cannot share data. The kernel releases the lock when this process
     ends.
     """
@@ -253,41 +255,42 @@ def stop_on_signals() -> None:
     def interrupt(number: int, frame: FrameType | None) -> None:
         raise KeyboardInterrupt
 
-    for each in (signal.SIGTERM, signal.SIGHUP, signal.SIGINT):
-        signal.signal(each, interrupt)
+    for signal_number in (signal.SIGTERM, signal.SIGHUP, signal.SIGINT):
+        signal.signal(signal_number, interrupt)
 
 
 def ignore_signals() -> None:
-    for each in (signal.SIGTERM, signal.SIGHUP, signal.SIGINT):
-        signal.signal(each, signal.SIG_IGN)
+    for signal_number in (signal.SIGTERM, signal.SIGHUP, signal.SIGINT):
+        signal.signal(signal_number, signal.SIG_IGN)
 
 
 def main() -> int:
     stop_on_signals()
-    state = state_folder()
+    state = get_state_folder()
     try:
         state.mkdir(parents=True, exist_ok=True, mode=0o700)
-        host, port = env("HOST", "127.0.0.1"), number("PORT", default=8000)
-        be_alone(state)
+        host, port = env("HOST", "127.0.0.1"), env_int("PORT", default=8000)
+        lock_state_folder(state)
         require_free_port(host, port)
-    except (CannotRun, BadEnvironment, OSError) as problem:
-        print(problem, file=sys.stderr)
+    except (CannotRun, BadEnvironment, OSError) as error:
+        print(error, file=sys.stderr)
         return 1
     return run(Supervisor(state, host, port))
 
 
 def run(supervisor: Supervisor) -> int:
-    began = time.monotonic()
+    started = time.monotonic()
     try:
-        people = supervisor.start()
+        demo_info = supervisor.start()
         print(
-            f"\nReady in {time.monotonic() - began:.1f} s: {supervisor.url}   (Ctrl-C stops it)\n{people}", flush=True
+            f"\nReady in {time.monotonic() - started:.1f} s: {supervisor.url}   (Ctrl-C stops it)\n{demo_info}",
+            flush=True,
         )
         supervisor.watch()
     except KeyboardInterrupt:
         print("\nStopping.", flush=True)
-    except (CannotRun, DidNotStart) as problem:
-        print(f"\n{problem}", file=sys.stderr)
+    except (CannotRun, StartError) as error:
+        print(f"\n{error}", file=sys.stderr)
         return 1
     finally:
         ignore_signals()

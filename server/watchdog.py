@@ -12,7 +12,7 @@ import sys
 import time
 from pathlib import Path
 
-PATIENCE_S = 3.0
+GRACE_PERIOD_S = 3.0
 
 
 class Watchdog:
@@ -23,13 +23,13 @@ class Watchdog:
             [sys.executable, "-I", str(Path(__file__).resolve())], stdin=subprocess.PIPE, start_new_session=True
         )
 
-    def watch(self, pid: int, ends_by: signal.Signals) -> None:
-        self._tell(f"+{pid} {ends_by.value}")
+    def watch(self, pid: int, stop_signal: signal.Signals) -> None:
+        self._write(f"+{pid} {stop_signal.value}")
 
     def forget(self, pid: int) -> None:
-        self._tell(f"-{pid}")
+        self._write(f"-{pid}")
 
-    def _tell(self, line: str) -> None:
+    def _write(self, line: str) -> None:
         assert self.process.stdin
         try:
             self.process.stdin.write(f"{line}\n".encode())
@@ -45,29 +45,29 @@ class Watchdog:
 
 
 def main() -> None:
-    for each in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
-        signal.signal(each, signal.SIG_IGN)
+    for signal_number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
+        signal.signal(signal_number, signal.SIG_IGN)
     watched: dict[int, int] = {}
     for line in sys.stdin:
         if line.startswith("+"):
-            pid, ends_by = line[1:].split()
-            watched[int(pid)] = int(ends_by)
+            pid, stop_signal = line[1:].split()
+            watched[int(pid)] = int(stop_signal)
         else:
             watched.pop(int(line[1:]), None)
     end(watched)
 
 
 def end(watched: dict[int, int]) -> None:
-    for pid, ends_by in watched.items():
-        send(pid, ends_by)
-    deadline = time.monotonic() + PATIENCE_S
-    while any(map(group_lives, watched)) and time.monotonic() < deadline:
+    for pid, stop_signal in watched.items():
+        send(pid, stop_signal)
+    deadline = time.monotonic() + GRACE_PERIOD_S
+    while any(map(is_group_alive, watched)) and time.monotonic() < deadline:
         time.sleep(0.1)
     for pid in watched:
         send(-pid, signal.SIGKILL)
 
 
-def group_lives(leader: int) -> bool:
+def is_group_alive(leader: int) -> bool:
     return send(-leader, 0)
 
 

@@ -17,9 +17,9 @@ import httpcore
 from granian.constants import Interfaces
 from granian.server.mp import MPServer
 
-from server.environment import BadEnvironment, env, number, words
+from server.environment import BadEnvironment, env, env_int, env_list
 from server.front import web_processes
-from server.places import state_folder, web_socket
+from server.places import get_state_folder, get_web_socket
 
 LAST_REQUESTS_S = 1.0
 """How long requests may still arrive after the socket was removed, in seconds."""
@@ -39,17 +39,17 @@ class WebProcess(MPServer):
         stop.start()
 
 
-def application(target: str) -> Callable[..., Any]:
+def load_application(target: str) -> Callable[..., Any]:
     """Load the application in the worker process, which ends with its parent."""
     if sys.platform == "linux":
         ctypes.CDLL(None).prctl(PR_SET_PDEATHSIG, signal.SIGTERM)
     from server.wsgi import application as loaded
 
-    keep_time()
+    start_clock()
     return loaded
 
 
-def keep_time() -> None:
+def start_clock() -> None:
     """Start the clock. Imported late, because it needs Django to be set up."""
     from server import clock
 
@@ -58,18 +58,18 @@ def keep_time() -> None:
 
 def main(arguments: list[str]) -> int:
     try:
-        base = Path(env("WEB_SOCKET", str(web_socket(state_folder()))))
-        threads = number("WEB_THREADS", default=8)
-    except BadEnvironment as problem:
-        print(problem, file=sys.stderr)
+        base = Path(env("WEB_SOCKET", str(get_web_socket(get_state_folder()))))
+        threads = env_int("WEB_THREADS", default=8)
+    except BadEnvironment as error:
+        print(error, file=sys.stderr)
         return 1
     if arguments == ["--is-live"]:
-        return 0 if any(map(is_live, web_processes.of_this_host(base))) else 1
+        return 0 if any(map(is_live, web_processes.list_local_sockets(base))) else 1
     base.parent.mkdir(parents=True, exist_ok=True, mode=0o700)
     web_processes.remove_dead(base)
     process = WebProcess(
         "server.wsgi:application",
-        uds=web_processes.own_socket(base, os.getpid()),
+        uds=web_processes.get_process_socket(base, os.getpid()),
         uds_permissions=0o600,
         interface=Interfaces.WSGI,
         workers=1,
@@ -79,13 +79,13 @@ def main(arguments: list[str]) -> int:
         respawn_failed_workers=True,
         workers_kill_timeout=FINISHES_WITHIN_S,
     )
-    process.serve(target_loader=application)
+    process.serve(target_loader=load_application)
     return 0
 
 
 def is_live(socket: Path) -> bool:
     """Whether the socket responds. Used for the health check of containers."""
-    host = next((each.lstrip(".") for each in words("ALLOWED_HOSTS") if each != "*"), "127.0.0.1")
+    host = next((name.lstrip(".") for name in env_list("ALLOWED_HOSTS") if name != "*"), "127.0.0.1")
     try:
         with httpcore.ConnectionPool(uds=str(socket)) as pool:
             return (

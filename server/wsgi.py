@@ -14,17 +14,17 @@ PEER = "HTTP_X_REGISTRY_PEER"
 Wsgi = Callable[[dict[str, Any], Any], Iterable[bytes]]
 
 
-def told_by_the_front(respond: Wsgi) -> Wsgi:
+def with_peer_address(app: Wsgi) -> Wsgi:
     """Use the client address that the front sends. This is only trusted on the private Unix socket."""
 
     def application(environ: dict[str, Any], start_response: Any) -> Iterable[bytes]:
         peer = environ.pop(PEER, "")
         if not environ.get("REMOTE_ADDR"):
             environ["REMOTE_ADDR"] = peer
-        return respond(environ, start_response)
+        return app(environ, start_response)
 
     return application
 
 
 tracing.start("registry-web")
-application = told_by_the_front(get_wsgi_application())
+application = with_peer_address(get_wsgi_application())

@@ -11,7 +11,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 
 from bench import machine, performance
-from bench.servers import servers
+from bench.servers import run_servers
 from server.progress import step
 from tests.registry.dead_letters.brokers.servers import RABBITMQ
 
@@ -19,25 +19,25 @@ if TYPE_CHECKING:
     from bench.letters.questions import Cost
     from bench.letters.rates import Rate
 
-Measured = dict[int, dict[str, "Cost"]]
+Measurements = dict[int, dict[str, "Cost"]]
 
 
 def main() -> int:
-    asked = read_arguments()
+    options = read_arguments()
     load = os.getloadavg()[0]
     with ExitStack() as stack:
-        stack.enter_context(servers())
+        stack.enter_context(run_servers())
         prepare()
-        rates = rate_all(stack, asked) if asked.rounds else []
-        found = question_all(asked)
-    text = "\n".join(report(rates, found, asked, load))
+        rates = measure_rates(stack, options) if options.rounds else []
+        measurements = measure_queries(options)
+    text = "\n".join(report(rates, measurements, options, load))
     print(text)
-    if asked.write:
+    if options.write:
         performance.write("bench.letters", text, performance.DETAILS)
-    more = [name for name, counts in queries(found).items() if len(set(counts)) > 1]
-    for name in more:
+    growing = [name for name, counts in count_queries(measurements).items() if len(set(counts)) > 1]
+    for name in growing:
         print(f"More queries where there is more: {name}")
-    return 1 if more else 0
+    return 1 if growing else 0
 
 
 def read_arguments() -> argparse.Namespace:
@@ -66,33 +66,33 @@ def prepare() -> None:
     stand.furnish([f"orders{mark}dead-{number}" for mark in ".-" for number in range(99)])
 
 
-def rate_all(stack: ExitStack, asked: argparse.Namespace) -> "list[Rate]":
+def measure_rates(stack: ExitStack, options: argparse.Namespace) -> "list[Rate]":
     from bench.letters import rates
 
-    found = []
+    results = []
     for name, (_, server, _) in rates.WORLDS.items():
-        if name not in chosen(asked) or name in absent(asked):
+        if name not in select_brokers(options) or name in list_missing_brokers(options):
             continue
-        with step(f"Taking in and sending: {name}"), ExitStack() as held:
-            home = Path(held.enter_context(tempfile.TemporaryDirectory(prefix="registry-bench-broker-")))
-            url = held.enter_context(server(home)) if server else os.environ["REDIS_URL"]
-            few = asked.letters // 10 if name == "SQS" else asked.letters
-            found.append(rates.measure(name, url, few, asked.rounds))
-    return found
+        with step(f"Taking in and sending: {name}"), ExitStack() as broker_stack:
+            home = Path(broker_stack.enter_context(tempfile.TemporaryDirectory(prefix="registry-bench-broker-")))
+            url = broker_stack.enter_context(server(home)) if server else os.environ["REDIS_URL"]
+            count = options.letters // 10 if name == "SQS" else options.letters
+            results.append(rates.measure(name, url, count, options.rounds))
+    return results
 
 
-def chosen(asked: argparse.Namespace) -> list[str]:
+def select_brokers(options: argparse.Namespace) -> list[str]:
     from bench.letters import rates
 
-    return [each for each in rates.WORLDS if not asked.brokers or each in asked.brokers]
+    return [broker for broker in rates.WORLDS if not options.brokers or broker in options.brokers]
 
 
-def absent(asked: argparse.Namespace) -> list[str]:
+def list_missing_brokers(options: argparse.Namespace) -> list[str]:
     """Return the brokers that aren't installed on this machine."""
-    return [each for each in chosen(asked) if "RabbitMQ" in each and not RABBITMQ.exists()]
+    return [broker for broker in select_brokers(options) if "RabbitMQ" in broker and not RABBITMQ.exists()]
 
 
-def question_all(asked: argparse.Namespace) -> Measured:
+def measure_queries(options: argparse.Namespace) -> Measurements:
     from bench.letters import fill, questions, rates
     from registry.dead_letters.brokers import Place
     from registry.models import Integration
@@ -102,53 +102,53 @@ def question_all(asked: argparse.Namespace) -> Measured:
     source = rates.define(world, Place(world.url, "many.dead"), Place(world.url, "orders.dead-0")).pk
     # Make every redrive require a second person, so that the page of a plan also queries who could approve it.
     Integration.objects.update(criticality="critical")
-    found: Measured = {}
-    had = 0
-    for size in sorted(asked.sizes):
+    measurements: Measurements = {}
+    existing = 0
+    for size in sorted(options.sizes):
         with step(f"Making {size:,} letters"):
-            fill.fill(source, had + 1, size)
+            fill.fill(source, existing + 1, size)
         with step(f"Asking of {size:,}"):
-            found[size] = questions.measure(source, 7)
-        had = size
-    return found
+            measurements[size] = questions.measure(source, 7)
+        existing = size
+    return measurements
 
 
-def queries(found: Measured) -> dict[str, list[int]]:
-    names = next(iter(found.values()))
-    return {name: [max(costs[name].queries) for costs in found.values()] for name in names}
+def count_queries(measurements: Measurements) -> dict[str, list[int]]:
+    names = next(iter(measurements.values()))
+    return {name: [max(costs[name].queries) for costs in measurements.values()] for name in names}
 
 
-def report(rates: "list[Rate]", found: Measured, asked: argparse.Namespace, load: float) -> Iterator[str]:
+def report(rates: "list[Rate]", measurements: Measurements, options: argparse.Namespace, load: float) -> Iterator[str]:
     yield "## Dead letters"
     yield f"\n`python -m bench.letters`, {datetime.now(UTC):%Y-%m-%d}, on {machine.describe()}."
     yield f"The machine's load was {load:.1f} before and {os.getloadavg()[0]:.1f} after; the measurement makes 1."
-    if asked.rounds:
-        yield from of_rates(rates, asked)
+    if options.rounds:
+        yield from report_rates(rates, options)
     yield "\n### Read"
     yield "\nOne source, asked as pages and services ask: medians in milliseconds, with the queries of each. What"
     yield "begins with *page* is the whole answer to a request, with its menus and template, and of a file the first"
     yield "bytes. The last column is the ratio of the largest to the smallest.\n"
-    sizes = list(found)
+    sizes = list(measurements)
     yield f"| question | queries | {' | '.join(f'{size:,}' for size in sizes)} | ratio |"
     yield f"|---|---|{'---|' * len(sizes)}---|"
-    for name, counts in queries(found).items():
-        times = [found[size][name].median_ms for size in sizes]
-        told = " → ".join(dict.fromkeys(map(str, counts)))
-        yield f"| {name} | {told} | {' | '.join(f'{each:,.1f}' for each in times)} | {times[-1] / times[0]:.1f} |"
+    for name, counts in count_queries(measurements).items():
+        times = [measurements[size][name].median_ms for size in sizes]
+        query_counts = " → ".join(dict.fromkeys(map(str, counts)))
+        yield f"| {name} | {query_counts} | {' | '.join(f'{time_ms:,.1f}' for time_ms in times)} | {times[-1] / times[0]:.1f} |"
 
 
-def of_rates(rates: "list[Rate]", asked: argparse.Namespace) -> Iterator[str]:
+def report_rates(rates: "list[Rate]", options: argparse.Namespace) -> Iterator[str]:
     yield "\n### Collected and sent again"
-    yield f"\nLetters per second, one worker, {asked.letters:,} letters (SQS a tenth) in each of {asked.rounds} rounds;"
+    yield f"\nLetters per second, one worker, {options.letters:,} letters (SQS a tenth) in each of {options.rounds} rounds;"
     yield "beside it, in the same round, a loop that reads or sends as many messages through the broker's own client"
     yield "(redis-py, nats-py, pika, confluent-kafka, boto3), used straight on one connection, and keeps nothing. It"
     yield "sends one by one, each confirmed before the next; to RabbitMQ mandatory, on one channel. A redrive commits"
     yield "an attempt before it sends each letter, and waits until the broker has it.\n"
     yield "| broker | collect | bare | share of bare | redrive | bare | share of bare |"
     yield "|---|---|---|---|---|---|---|"
-    yield from (each.line() for each in rates)
-    if absent(asked):
-        yield f"\nNot measured, as RabbitMQ is not installed here: {'; '.join(absent(asked))}."
+    yield from (rate.line() for rate in rates)
+    if list_missing_brokers(options):
+        yield f"\nNot measured, as RabbitMQ is not installed here: {'; '.join(list_missing_brokers(options))}."
 
 
 if __name__ == "__main__":

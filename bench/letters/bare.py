@@ -14,9 +14,9 @@ from confluent_kafka import Consumer, Producer, TopicPartition
 from registry.dead_letters.brokers import Place
 from tests.registry.dead_letters.brokers.worlds import SqsWorld, World
 
-AT_ONCE = 500
+BATCH_SIZE = 500
 PREFETCH = 250
-AT_ONCE_SQS = 10
+SQS_BATCH_SIZE = 10
 TIMEOUT_S = 10
 Letter = tuple[bytes, str]
 """The body and the message ID."""
@@ -48,7 +48,7 @@ class BareRedis(Bare):
     def read(self, count: int) -> None:
         cursor, seen = "-", 0
         while seen < count:
-            entries: Any = self.client.xrange(self.place.name, min=cursor, count=AT_ONCE)
+            entries: Any = self.client.xrange(self.place.name, min=cursor, count=BATCH_SIZE)
             cursor, seen = f"({entries[-1][0].decode()}", seen + len(entries)
 
     def send(self, letters: list[Letter]) -> None:
@@ -95,29 +95,29 @@ class BareNats(Bare):
         self.stream = self.client.jetstream(timeout=TIMEOUT_S)
 
     def read(self, count: int) -> None:
-        async def all_of_them() -> None:
+        async def read_all() -> None:
             first = (await self.stream.stream_info(self.place.name)).state.first_seq
             for sequence in range(first, first + count):
                 await self.stream.get_msg(self.place.name, seq=sequence)
 
-        self._do(all_of_them)
+        self._run(read_all)
 
     def send(self, letters: list[Letter]) -> None:
-        async def all_of_them() -> None:
+        async def send_all() -> None:
             for body, message_id in letters:
                 await self.stream.publish(self.place.name, body, headers={"Nats-Msg-Id": message_id})
 
-        self._do(all_of_them)
+        self._run(send_all)
 
     def close(self) -> None:
-        self._do(self.client.close)
+        self._run(self.client.close)
         self.loop.close()
 
-    def _do(self, act: Callable[[], Awaitable[None]]) -> None:
-        async def within() -> None:
-            await act()
+    def _run(self, action: Callable[[], Awaitable[None]]) -> None:
+        async def wrapper() -> None:
+            await action()
 
-        self.loop.run_until_complete(within())
+        self.loop.run_until_complete(wrapper())
 
 
 class BareKafka(Bare):
@@ -130,10 +130,10 @@ class BareKafka(Bare):
 
     def read(self, count: int) -> None:
         partitions = self.consumer.list_topics(self.place.name, timeout=TIMEOUT_S).topics[self.place.name].partitions
-        self.consumer.assign([TopicPartition(self.place.name, each, 0) for each in partitions])
+        self.consumer.assign([TopicPartition(self.place.name, partition, 0) for partition in partitions])
         seen = 0
         while seen < count:
-            seen += len(self.consumer.consume(AT_ONCE, timeout=0.05))
+            seen += len(self.consumer.consume(BATCH_SIZE, timeout=0.05))
 
     def send(self, letters: list[Letter]) -> None:
         for body, message_id in letters:
@@ -153,21 +153,23 @@ class BareSqs(Bare):
     def read(self, count: int) -> None:
         seen = 0
         while seen < count:
-            found = self.client.receive_message(
+            messages = self.client.receive_message(
                 QueueUrl=self.queue,
-                MaxNumberOfMessages=AT_ONCE_SQS,
+                MaxNumberOfMessages=SQS_BATCH_SIZE,
                 MessageAttributeNames=["All"],
                 MessageSystemAttributeNames=["All"],
             ).get("Messages", [])
-            entries = [{"Id": str(at), "ReceiptHandle": each["ReceiptHandle"]} for at, each in enumerate(found)]
+            entries = [
+                {"Id": str(index), "ReceiptHandle": message["ReceiptHandle"]} for index, message in enumerate(messages)
+            ]
             if entries:
                 self.client.delete_message_batch(QueueUrl=self.queue, Entries=entries)
-            seen += len(found)
+            seen += len(messages)
 
     def send(self, letters: list[Letter]) -> None:
         for body, message_id in letters:
-            named = {"message-id": {"DataType": "String", "StringValue": message_id}}
-            self.client.send_message(QueueUrl=self.queue, MessageBody=body.decode(), MessageAttributes=named)
+            attributes = {"message-id": {"DataType": "String", "StringValue": message_id}}
+            self.client.send_message(QueueUrl=self.queue, MessageBody=body.decode(), MessageAttributes=attributes)
 
     def close(self) -> None:
         """Do nothing, because the client belongs to the world."""
@@ -182,6 +184,6 @@ CLIENTS: dict[str, type[Bare]] = {
 }
 
 
-def client(world: World, place: Place) -> Bare:
+def connect(world: World, place: Place) -> Bare:
     """Return a connected client for this broker."""
     return CLIENTS[world.broker](world, place)

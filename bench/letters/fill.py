@@ -29,7 +29,7 @@ INSERT INTO registry_deadlettergroup (source_id, key, error_class, reason, messa
 SELECT %(source)s, md5(n::text), 'Error' || n, 'rejected', 'POST /payments answered # after # ms', now(), now(), 0
 FROM generate_series(1, %(groups)s) n ON CONFLICT DO NOTHING
 """
-COUNTED = """
+UPDATE_COUNTS = """
 UPDATE registry_deadlettergroup SET letters = found.letters
 FROM (SELECT group_id, count(*) letters FROM registry_deadletter WHERE source_id = %(source)s GROUP BY group_id) found
 WHERE id = found.group_id
@@ -46,9 +46,9 @@ def fill(source: int, first: int, last: int) -> None:
     """Create the dead letters with these numbers as if they had been collected, with matching entries in the ledger."""
     with connection.cursor() as cursor:
         cursor.execute("SELECT coalesce(max(id), 0) FROM registry_deadletter")
-        told = {"source": source, "first": first, "last": last, "groups": GROUPS, "after": cursor.fetchone()[0]}
-        for statement in (GROUP, LETTERS, PAYLOADS, COUNTED, HOURS):
-            cursor.execute(statement, told)
+        params = {"source": source, "first": first, "last": last, "groups": GROUPS, "after": cursor.fetchone()[0]}
+        for statement in (GROUP, LETTERS, PAYLOADS, UPDATE_COUNTS, HOURS):
+            cursor.execute(statement, params)
         cursor.execute("UPDATE registry_deadlettersource SET harvested = %s WHERE id = %s", [last, source])
         for table in ("deadletter", "payload", "lettermove", "deadlettergroup", "grouphour"):
             cursor.execute(f"VACUUM ANALYZE registry_{table}")

@@ -13,7 +13,7 @@ from statistics import median
 from django.conf import settings
 from django.utils import timezone
 
-from bench.letters.bare import client
+from bench.letters.bare import connect
 from registry import sealing
 from registry.dead_letters import collecting
 from registry.dead_letters.brokers import Place
@@ -50,51 +50,51 @@ class Rate:
 
     name: str
     note: str
-    harvest: list[tuple[float, float]] = field(default_factory=list)
+    collect: list[tuple[float, float]] = field(default_factory=list)
     redrive: list[tuple[float, float]] = field(default_factory=list)
 
     def line(self) -> str:
-        def told(rounds: list[tuple[float, float]]) -> str:
-            ours, bare = (median(each) for each in zip(*rounds, strict=True))
-            ratio = median(mine / other for mine, other in rounds)
+        def format_cells(rounds: list[tuple[float, float]]) -> str:
+            ours, bare = (median(column) for column in zip(*rounds, strict=True))
+            ratio = median(our_rate / bare_rate for our_rate, bare_rate in rounds)
             return f"{ours:,.0f} | {bare:,.0f} | {ratio:.2f}"
 
         note = f" ({self.note})" if self.note else ""
-        return f"| {self.name}{note} | {told(self.harvest)} | {told(self.redrive)} |"
+        return f"| {self.name}{note} | {format_cells(self.collect)} | {format_cells(self.redrive)} |"
 
 
 def measure(name: str, url: str, count: int, rounds: int) -> Rate:
-    made, _, note = WORLDS[name]
-    world, rate = made(url), Rate(name, note)
+    world_class, _, note = WORLDS[name]
+    world, rate = world_class(url), Rate(name, note)
     try:
         for _ in range(rounds):
-            one_round(world, count, rate)
+            measure_round(world, count, rate)
     finally:
         world.close()
     return rate
 
 
-def one_round(world: World, count: int, rate: Rate) -> None:
+def measure_round(world: World, count: int, rate: Rate) -> None:
     """Put the same messages in two places. Read one with the bare client and collect the other, then send them both
     ways.
     """
     messages = [(b'{"orderId": "o-%d", "total": "19.90"}' % n, (), None, f"evt-{n}") for n in range(count)]
     bare, dead, topic = world.place(), world.place(), world.place()
-    for each in (bare, dead):
-        world.put(each, *messages)
-    with closing(client(world, bare)) as reader:
-        alone = timed(count, lambda: reader.read(count))
+    for place in (bare, dead):
+        world.put(place, *messages)
+    with closing(connect(world, bare)) as reader:
+        bare_rate = measure_rate(count, lambda: reader.read(count))
     source = define(world, dead, topic)
-    ours = timed(count, lambda: collecting.collect(source.pk, limit=count))
-    rate.harvest.append((ours, alone))
+    ours = measure_rate(count, lambda: collecting.collect(source.pk, limit=count))
+    rate.collect.append((ours, bare_rate))
     # Collect the remaining messages, because a redrive waits until messages that fail again would be noticed.
     collecting.collect(source.pk)
-    rate.redrive.append(redriven(world, source, topic, count))
+    rate.redrive.append(measure_redrive(world, source, topic, count))
 
 
-def redriven(world: World, source: DeadLetterSource, topic: Place, count: int) -> tuple[float, float]:
+def measure_redrive(world: World, source: DeadLetterSource, topic: Place, count: int) -> tuple[float, float]:
     """Redrive messages, and send the same number to the same topic with the bare client. Return both rates."""
-    ops, zoe = (Person.objects.get(username=each) for each in ("ops", "zoe"))
+    ops, zoe = (Person.objects.get(username=username) for username in ("ops", "zoe"))
     job = jobs.create_draft(
         source,
         {},
@@ -110,17 +110,17 @@ def redriven(world: World, source: DeadLetterSource, topic: Place, count: int) -
         jobs.approve(gathered, by=zoe)
     # Skip the first waves, which wait for messages that fail again.
     RedriveJob.objects.filter(pk=job.pk).update(state=RedriveJob.State.RUNNING, wave=2)
-    ours = timed(count, lambda: drive(job.pk))
+    ours = measure_rate(count, lambda: drive(job.pk))
     outgoing = [(b'{"orderId": "o-1", "total": "19.90"}', f"bare-{n}") for n in range(count)]
-    with closing(client(world, topic)) as sender:
-        alone = timed(count, lambda: sender.send(outgoing))
-    return ours, alone
+    with closing(connect(world, topic)) as sender:
+        bare_rate = measure_rate(count, lambda: sender.send(outgoing))
+    return ours, bare_rate
 
 
-def timed(count: int, act: Callable[[], object]) -> float:
-    begun = time.perf_counter()
-    act()
-    return count / (time.perf_counter() - begun)
+def measure_rate(count: int, action: Callable[[], object]) -> float:
+    started = time.perf_counter()
+    action()
+    return count / (time.perf_counter() - started)
 
 
 def drive(key: int) -> None:

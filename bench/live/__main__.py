@@ -15,31 +15,31 @@ from pathlib import Path
 
 from bench import machine, performance
 from bench.live import followers, reads
-from bench.live.answers import ask
-from bench.live.followers import Told
-from bench.live.reads import ADDRESS, Place, ratio
-from bench.servers import servers
+from bench.live.answers import fetch
+from bench.live.followers import FanOut
+from bench.live.reads import ADDRESS, Target, compute_ratio
+from bench.servers import run_servers
 from server.places import PROJECT
 from server.progress import step
 
 
 def main() -> int:
-    asked = read_arguments()
-    lacking = sorted({*reads.missing(), *followers.missing()})
-    if lacking:
-        print(f"Not measured: {', '.join(lacking)} not found.", file=sys.stderr)
+    options = read_arguments()
+    missing_tools = sorted({*reads.list_missing_tools(), *followers.list_missing_tools()})
+    if missing_tools:
+        print(f"Not measured: {', '.join(missing_tools)} not found.", file=sys.stderr)
         return 1
-    _, most = resource.getrlimit(resource.RLIMIT_NOFILE)
-    resource.setrlimit(resource.RLIMIT_NOFILE, (most, most))
+    _, hard_limit = resource.getrlimit(resource.RLIMIT_NOFILE)
+    resource.setrlimit(resource.RLIMIT_NOFILE, (hard_limit, hard_limit))
     load = os.getloadavg()[0]
     with tempfile.TemporaryDirectory(prefix="registry-bench-live-") as name:
         folder = Path(name)
         folder.chmod(0o755)
-        told = list(follow(folder, asked.followers, asked.rounds))
-        places = read(folder, asked.rounds, asked.seconds)
-    text = "\n".join(report(places, told, asked, (load, os.getloadavg()[0])))
+        fan_outs = list(follow(folder, options.followers, options.rounds))
+        targets = read(folder, options.rounds, options.seconds)
+    text = "\n".join(report(targets, fan_outs, options, (load, os.getloadavg()[0])))
     print(text)
-    if asked.write:
+    if options.write:
         performance.write("bench.live", text, performance.DETAILS)
     return 0
 
@@ -53,85 +53,87 @@ def read_arguments() -> argparse.Namespace:
     return parser.parse_args()
 
 
-def follow(folder: Path, counts: list[int], rounds: int) -> Iterator[Told]:
+def follow(folder: Path, counts: list[int], rounds: int) -> Iterator[FanOut]:
     followers.build(folder)
     for count in counts:
         with step(f"Telling {count:,} followers"):
             yield followers.measure(folder, count, rounds)
 
 
-def read(folder: Path, rounds: int, seconds: int) -> list[Place]:
+def read(folder: Path, rounds: int, seconds: int) -> list[Target]:
     with ExitStack() as stack:
-        stack.enter_context(servers())
+        stack.enter_context(run_servers())
         with step("Loading the demo landscape"):
-            token = demo_token()
-        front = stack.enter_context(reads.front(folder, token))
-        body = ask(front.port, ADDRESS, {"Authorization": f"Bearer {token}"})[2]
-        nginx = stack.enter_context(reads.nginx(folder, body))
-        plain = stack.enter_context(reads.plain(folder, token))
+            token = load_demo_token()
+        front = stack.enter_context(reads.run_front(folder, token))
+        body = fetch(front.port, ADDRESS, {"Authorization": f"Bearer {token}"})[2]
+        nginx = stack.enter_context(reads.run_nginx(folder, body))
+        drf = stack.enter_context(reads.run_drf(folder, token))
         for turn in range(rounds):
             with step(f"Reading, round {turn + 1} of {rounds}"):
                 for kind in reads.KINDS:
                     front.measure(kind, seconds)
                     nginx.measure(kind, seconds)
-                plain.measure("200", seconds)
-    return [front, nginx, plain]
+                drf.measure("200", seconds)
+    return [front, nginx, drf]
 
 
-def demo_token() -> str:
-    told = subprocess.run(
+def load_demo_token() -> str:
+    output = subprocess.run(
         [sys.executable, "-m", "server.prepare"], cwd=PROJECT, capture_output=True, text=True, check=True
     ).stdout
-    found = re.search(r"order-service\s+(reg_\S+)", told)
-    assert found, told
-    return found[1]
+    match = re.search(r"order-service\s+(reg_\S+)", output)
+    assert match, output
+    return match[1]
 
 
 def report(
-    places: list[Place], told: list[Told], asked: argparse.Namespace, load: tuple[float, float]
+    targets: list[Target], fan_outs: list[FanOut], options: argparse.Namespace, load: tuple[float, float]
 ) -> Iterator[str]:
     yield "## Live settings"
     yield f"\n`python -m bench.live`, {datetime.now(UTC):%Y-%m-%d}, on {machine.describe()}."
     yield f"The machine's load was {load[0]:.1f} before and {load[1]:.1f} after; the measurement makes up to 2."
     yield "One core for the server, one for the load; all in turns; medians of rounds, ratios within a round.\n"
-    yield from of_reads(places, asked)
-    yield from of_followers(told, asked)
+    yield from report_reads(targets, options)
+    yield from report_followers(fan_outs, options)
 
 
-def of_reads(places: list[Place], asked: argparse.Namespace) -> Iterator[str]:
-    front, nginx, plain = places
+def report_reads(targets: list[Target], options: argparse.Namespace) -> Iterator[str]:
+    front, nginx, drf = targets
     yield "### Reads"
-    yield f"\nwrk, {reads.CONNECTIONS} connections, {asked.rounds} rounds of {asked.seconds} s; the demo's"
+    yield f"\nwrk, {reads.CONNECTIONS} connections, {options.rounds} rounds of {options.seconds} s; the demo's"
     yield "`orders-to-payments`, beside a static file of the same bytes, and a plain DRF view of the same row over"
     yield "PostgreSQL (granian, 8 threads). A request of the very bytes as the one before it on its connection, as"
     yield "clients that poll send it, is not parsed again; *varied* is what it costs when each differs.\n"
     yield ("| answer | front, requests/s | beside | requests/s | times as fast | target | time, front | beside |")
     yield "|---|---|---|---|---|---|---|---|"
-    beside = [(nginx, kind, 1.0) for kind in reads.KINDS] + [(plain, "200", 150.0)]
-    for other, kind, target in beside:
-        found = ratio(front, other, kind)
+    baselines = [(nginx, kind, 1.0) for kind in reads.KINDS] + [(drf, "200", 150.0)]
+    for other, kind, target in baselines:
+        speedup = compute_ratio(front, other, kind)
         rates = f"{front.median(kind):,.0f} | {other.name} | {other.median(kind):,.0f}"
         spent = f"{front.median_microseconds(kind):.1f} µs | {other.median_microseconds(kind):.1f} µs"
-        yield f"| {kind} | {rates} | {found:.2f} | {verdict(found, target, 'at least')} | {spent} |"
+        yield f"| {kind} | {rates} | {speedup:.2f} | {format_verdict(speedup, target, 'at least')} | {spent} |"
 
 
-def of_followers(told: list[Told], asked: argparse.Namespace) -> Iterator[str]:
+def report_followers(fan_outs: list[FanOut], options: argparse.Namespace) -> Iterator[str]:
     yield "\n### Followers"
     yield "\nFrom the moment a release is in memory to the last of N clients (one C process on the other core), beside"
-    yield f"a C program that does nothing but `send()` the same bytes to each; {asked.rounds} rounds. Memory is what"
+    yield f"a C program that does nothing but `send()` the same bytes to each; {options.rounds} rounds. Memory is what"
     yield "the process grew by, without the kernel's buffers.\n"
     yield "| followers | front, ms | C loop, ms | ratio | target | memory each, kB | target |"
     yield "|---|---|---|---|---|---|---|"
-    for each in told:
-        mine, theirs = statistics.median(each.front_ms), statistics.median(each.loop_ms)
-        times = f"{mine:.1f} | {theirs:.1f} | {each.ratio:.2f} | {verdict(each.ratio, 1.3, 'at most')}"
-        memory = f"{each.kilobytes_each:.1f} | {verdict(each.kilobytes_each, 8, 'at most')}"
-        yield f"| {each.count:,} | {times} | {memory} |"
+    for fan_out in fan_outs:
+        front_ms, loop_ms = statistics.median(fan_out.front_ms), statistics.median(fan_out.loop_ms)
+        times = (
+            f"{front_ms:.1f} | {loop_ms:.1f} | {fan_out.ratio:.2f} | {format_verdict(fan_out.ratio, 1.3, 'at most')}"
+        )
+        memory = f"{fan_out.kilobytes_each:.1f} | {format_verdict(fan_out.kilobytes_each, 8, 'at most')}"
+        yield f"| {fan_out.count:,} | {times} | {memory} |"
 
 
-def verdict(found: float, target: float, sense: str) -> str:
-    is_met = found >= target if sense == "at least" else found <= target
-    missed = abs(found - target) / target
+def format_verdict(measured: float, target: float, sense: str) -> str:
+    is_met = measured >= target if sense == "at least" else measured <= target
+    missed = abs(measured - target) / target
     return f"{sense} {target:g}: {'met' if is_met else f'missed by {missed:.0%}'}"
 
 

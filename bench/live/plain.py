@@ -28,8 +28,8 @@ class PlainSettings(APIView):
     permission_classes = ()
 
     def get(self, request: Request, slug: str) -> Response:
-        plain = request.headers.get("Authorization", "").removeprefix("Bearer ")
-        digest = hashlib.sha256(plain.encode()).hexdigest()
+        secret = request.headers.get("Authorization", "").removeprefix("Bearer ")
+        digest = hashlib.sha256(secret.encode()).hexdigest()
         token = Token.objects.select_related("system", "environment").filter(digest=digest).first()
         if token is None or token.system is None or not token.is_valid_at(timezone.now()):
             raise NotAuthenticated

@@ -13,9 +13,9 @@ from contextlib import contextmanager
 from dataclasses import dataclass, field
 from pathlib import Path
 
-from bench.live.answers import ask
+from bench.live.answers import fetch
 from server.places import PROJECT
-from server.processes import free_port
+from server.processes import find_free_port
 
 SERVER_CORE, LOAD_CORE = 0, 1
 CONNECTIONS = 32
@@ -35,29 +35,29 @@ ADDRESS = "/api/v1/settings/orders-to-payments"
 
 
 @dataclass
-class Place:
+class Target:
     """A server, and its results in each round."""
 
     name: str
     port: int
     token: str
-    rates: dict[str, list[float]] = field(default_factory=lambda: {each: [] for each in KINDS})
-    microseconds: dict[str, list[float]] = field(default_factory=lambda: {each: [] for each in KINDS})
+    rates: dict[str, list[float]] = field(default_factory=lambda: {kind: [] for kind in KINDS})
+    microseconds: dict[str, list[float]] = field(default_factory=lambda: {kind: [] for kind in KINDS})
     """Processor time per request, which doesn't depend on the load of the machine."""
     group: int = 0
 
     def measure(self, kind: str, seconds: int) -> None:
         status = 304 if kind == "304" else 200
         headers = {"Authorization": f"Bearer {self.token}"}
-        _, given, _ = ask(self.port, ADDRESS, headers)
+        _, response_headers, _ = fetch(self.port, ADDRESS, headers)
         if status == 304:
-            headers["If-None-Match"] = given["etag"]
-        assert ask(self.port, ADDRESS, headers)[0] == status, self.name
-        more = ["-s", str(VARIED)] if kind == "200, varied" else []
-        before = processor_seconds(self.group)
-        rate, requests = wrk(self.port, headers, seconds, *more)
+            headers["If-None-Match"] = response_headers["etag"]
+        assert fetch(self.port, ADDRESS, headers)[0] == status, self.name
+        extra_args = ["-s", str(VARIED)] if kind == "200, varied" else []
+        before = read_processor_seconds(self.group)
+        rate, requests = run_wrk(self.port, headers, seconds, *extra_args)
         self.rates[kind].append(rate)
-        self.microseconds[kind].append((processor_seconds(self.group) - before) * 1e6 / requests)
+        self.microseconds[kind].append((read_processor_seconds(self.group) - before) * 1e6 / requests)
 
     def median(self, kind: str) -> float:
         return statistics.median(self.rates[kind])
@@ -66,15 +66,15 @@ class Place:
         return statistics.median(self.microseconds[kind])
 
 
-def ratio(one: Place, other: Place, kind: str) -> float:
+def compute_ratio(target: Target, other: Target, kind: str) -> float:
     """Return the ratio of two rates. Only rates of the same round are compared, so that both had the same load on the
     machine.
     """
-    pairs = zip(one.rates[kind], other.rates[kind], strict=True)
-    return statistics.median(mine / theirs for mine, theirs in pairs)
+    pairs = zip(target.rates[kind], other.rates[kind], strict=True)
+    return statistics.median(rate / other_rate for rate, other_rate in pairs)
 
 
-def processor_seconds(group: int) -> float:
+def read_processor_seconds(group: int) -> float:
     """Return the processor time that a process group has used so far."""
     total = 0
     for file in Path("/proc").glob("[0-9]*/stat"):
@@ -87,65 +87,75 @@ def processor_seconds(group: int) -> float:
     return total / os.sysconf("SC_CLK_TCK")
 
 
-def wrk(port: int, headers: dict[str, str], seconds: int, *more: str) -> tuple[float, int]:
+def run_wrk(port: int, headers: dict[str, str], seconds: int, *extra_args: str) -> tuple[float, int]:
     """Run wrk. Return the requests per second and the number of requests."""
-    told = [word for name, value in headers.items() for word in ("-H", f"{name}: {value}")]
+    header_args = [word for name, value in headers.items() for word in ("-H", f"{name}: {value}")]
     url = f"http://127.0.0.1:{port}{ADDRESS}"
-    command = ["wrk", "-t1", f"-c{CONNECTIONS}", f"-d{seconds}s", *more, *told, url]
-    said = subprocess.run(on_core(LOAD_CORE, command), capture_output=True, text=True, check=True).stdout
-    found = re.search(r"Requests/sec:\s+([\d.]+)", said)
-    assert found and "Non-2xx" not in said, said
-    count = re.search(r"(\d+) requests in", said)
+    command = ["wrk", "-t1", f"-c{CONNECTIONS}", f"-d{seconds}s", *extra_args, *header_args, url]
+    output = subprocess.run(pin_to_core(LOAD_CORE, command), capture_output=True, text=True, check=True).stdout
+    match = re.search(r"Requests/sec:\s+([\d.]+)", output)
+    assert match and "Non-2xx" not in output, output
+    count = re.search(r"(\d+) requests in", output)
     assert count
-    return float(found[1]), int(count[1])
+    return float(match[1]), int(count[1])
 
 
-def missing() -> list[str]:
+def list_missing_tools() -> list[str]:
     """Return the required tools that aren't installed."""
-    return [each for each in ("nginx", "wrk", "taskset") if not shutil.which(each)]
+    return [tool for tool in ("nginx", "wrk", "taskset") if not shutil.which(tool)]
 
 
-def on_core(core: int, command: list[str]) -> list[str]:
+def pin_to_core(core: int, command: list[str]) -> list[str]:
     return ["taskset", "-c", str(core), *command]
 
 
 @contextmanager
-def front(folder: Path, token: str) -> Iterator[Place]:
-    place = Place("front", free_port(), token)
-    environment = {"PORT": str(place.port), "STATE_DIR": str(folder), "HOST": "127.0.0.1"}
-    with running([sys.executable, "-m", "server.front"], place, folder, environment):
-        yield place
+def run_front(folder: Path, token: str) -> Iterator[Target]:
+    target = Target("front", find_free_port(), token)
+    environment = {"PORT": str(target.port), "STATE_DIR": str(folder), "HOST": "127.0.0.1"}
+    with run_target([sys.executable, "-m", "server.front"], target, folder, environment):
+        yield target
 
 
 @contextmanager
-def plain(folder: Path, token: str) -> Iterator[Place]:
-    place = Place("DRF", free_port(), token)
-    shape = ["--interface", "wsgi", "--workers", "1", "--blocking-threads", "8", "--no-ws", "--port", str(place.port)]
-    command = [sys.executable, "-m", "granian", *shape, "bench.live.plain:application"]
-    with running(command, place, folder, {"DATABASE_POOL_SIZE": "8"}):
-        yield place
+def run_drf(folder: Path, token: str) -> Iterator[Target]:
+    target = Target("DRF", find_free_port(), token)
+    options = [
+        "--interface",
+        "wsgi",
+        "--workers",
+        "1",
+        "--blocking-threads",
+        "8",
+        "--no-ws",
+        "--port",
+        str(target.port),
+    ]
+    command = [sys.executable, "-m", "granian", *options, "bench.live.plain:application"]
+    with run_target(command, target, folder, {"DATABASE_POOL_SIZE": "8"}):
+        yield target
 
 
 @contextmanager
-def nginx(folder: Path, body: bytes) -> Iterator[Place]:
-    place = Place("nginx", free_port(), "none")
+def run_nginx(folder: Path, body: bytes) -> Iterator[Target]:
+    target = Target("nginx", find_free_port(), "none")
     file = folder / "files" / ADDRESS.removeprefix("/")
     file.parent.mkdir(parents=True)
     file.write_bytes(body)
-    for each in (folder, *file.parents):
-        if each.is_relative_to(folder):
-            each.chmod(0o755)
+    for directory in (folder, *file.parents):
+        if directory.is_relative_to(folder):
+            directory.chmod(0o755)
     configuration = folder / "nginx.conf"
-    configuration.write_text(NGINX.format(folder=folder, port=place.port), encoding="ascii")
-    with running(["nginx", "-c", str(configuration)], place, folder, {}):
-        yield place
+    configuration.write_text(NGINX.format(folder=folder, port=target.port), encoding="ascii")
+    with run_target(["nginx", "-c", str(configuration)], target, folder, {}):
+        yield target
 
 
 @contextmanager
-def running(command: list[str], place: Place, folder: Path, environment: dict[str, str]) -> Iterator[None]:
-    with (folder / f"{place.name}.log").open("wb") as log:
+def run_target(command: list[str], target: Target, folder: Path, environment: dict[str, str]) -> Iterator[None]:
+    with (folder / f"{target.name}.log").open("wb") as log:
         process = subprocess.Popen(
-            on_core(SERVER_CORE, command),
+            pin_to_core(SERVER_CORE, command),
             cwd=PROJECT,
             env=os.environ | environment,
             stdin=subprocess.PIPE,
@@ -153,22 +163,24 @@ def running(command: list[str], place: Place, folder: Path, environment: dict[st
             stderr=subprocess.STDOUT,
             start_new_session=True,
         )
-        place.group = process.pid
+        target.group = process.pid
     try:
-        wait_for(lambda: ask(place.port, ADDRESS, {"Authorization": f"Bearer {place.token}"})[0] == 200, place.name)
+        wait_for(
+            lambda: fetch(target.port, ADDRESS, {"Authorization": f"Bearer {target.token}"})[0] == 200, target.name
+        )
         yield
     finally:
         os.killpg(process.pid, signal.SIGTERM)
         process.communicate()
 
 
-def wait_for(question: Callable[[], bool], what: str, seconds: float = 60) -> None:
+def wait_for(is_ready: Callable[[], bool], name: str, seconds: float = 60) -> None:
     deadline = time.monotonic() + seconds
     while time.monotonic() < deadline:
         try:
-            if question():
+            if is_ready():
                 return
         except OSError:
             pass
         time.sleep(0.1)
-    raise SystemExit(f"{what} did not start")
+    raise SystemExit(f"{name} did not start")

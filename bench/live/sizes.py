@@ -11,8 +11,8 @@ from pathlib import Path
 
 from bench import machine, performance
 from bench.live import reads
-from bench.live.answers import ask
-from server.processes import free_port
+from bench.live.answers import fetch
+from server.processes import find_free_port
 
 KINDS = ("200", "200, varied")
 
@@ -22,23 +22,23 @@ def main() -> int:
     parser.add_argument("--kilobytes", type=int, nargs="+", default=[6, 64])
     parser.add_argument("--rounds", type=int, default=7, help="how often each is measured for a second, in turns")
     parser.add_argument("--write", action="store_true", help="write the results to bench/results.md")
-    given = parser.parse_args()
-    text = "\n".join(report(given.kilobytes, given.rounds))
+    options = parser.parse_args()
+    text = "\n".join(report(options.kilobytes, options.rounds))
     print(text)
-    if given.write:
+    if options.write:
         performance.write("bench.live.sizes", text, performance.DETAILS)
     return 0
 
 
-def measure(size: int, rounds: int) -> tuple[reads.Place, reads.Place]:
-    front = reads.Place("front", free_port(), "reg_bench")
+def measure(size: int, rounds: int) -> tuple[reads.Target, reads.Target]:
+    front = reads.Target("front", find_free_port(), "reg_bench")
     command = [sys.executable, "-m", "bench.live.telling", str(front.port), front.token, str(size)]
     with (
         tempfile.TemporaryDirectory(prefix="registry-bench-sizes-") as folder,
-        reads.running(command, front, Path(folder), {}),
+        reads.run_target(command, front, Path(folder), {}),
     ):
-        body = ask(front.port, reads.ADDRESS, {"Authorization": f"Bearer {front.token}"})[2]
-        with reads.nginx(Path(folder), body) as nginx:
+        body = fetch(front.port, reads.ADDRESS, {"Authorization": f"Bearer {front.token}"})[2]
+        with reads.run_nginx(Path(folder), body) as nginx:
             for kind in KINDS * rounds:
                 front.measure(kind, 1)
                 nginx.measure(kind, 1)

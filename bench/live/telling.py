@@ -16,11 +16,11 @@ import uvicorn
 
 from registry.live.snapshot import Change, TokenRow
 from registry.live.wire import Release, prepare_release
-from server.front.protocol import bound
-from server.front.shared_state import Desk
+from server.front.protocol import bind_protocol
+from server.front.shared_state import FrontState
 
 
-def change(number: int, token: str, size: int = 0) -> Change:
+def build_change(number: int, token: str, size: int = 0) -> Change:
     body = (b'{"release":%d}' % number).ljust(size)
     parties = frozenset({"shop"})
     release = Release(
@@ -33,18 +33,18 @@ def change(number: int, token: str, size: int = 0) -> Change:
     )
 
 
-def resident_kb() -> int:
+def read_resident_kb() -> int:
     pages = int(Path("/proc/self/statm").read_text().split()[1])
     return pages * os.sysconf("SC_PAGE_SIZE") // 1024
 
 
 async def serve(port: int, token: str, size: int = 0) -> None:
-    desk = Desk(database_url="", redis_url="redis://127.0.0.1", folder=Path())
-    desk.apply(change(1, token, size))
+    state = FrontState(database_url="", redis_url="redis://127.0.0.1", folder=Path())
+    state.apply(build_change(1, token, size))
     config = uvicorn.Config(
-        functools.partial(nothing),
+        functools.partial(unused_app),
         port=port,
-        http=bound(desk),
+        http=bind_protocol(state),
         ws="none",
         lifespan="off",
         log_config=None,
@@ -54,28 +54,28 @@ async def serve(port: int, token: str, size: int = 0) -> None:
     loop = asyncio.get_running_loop()
     number = 1
 
-    def heard() -> None:
+    def handle_command() -> None:
         nonlocal number
         word = sys.stdin.readline().strip()
         if not word:
             server.should_exit = True
         elif word == "memory":
-            print(resident_kb(), flush=True)
+            print(read_resident_kb(), flush=True)
         else:
             number += 1
-            made = change(number, token)
+            change = build_change(number, token)
             print(time.monotonic_ns(), flush=True)
-            desk.apply(made)
+            state.apply(change)
 
-    loop.add_reader(sys.stdin, heard)
+    loop.add_reader(sys.stdin, handle_command)
     print("LISTENS", flush=True)
-    clock = asyncio.create_task(desk.run(list)) if size else None  # large responses are prepared every second
+    clock = asyncio.create_task(state.run(list)) if size else None  # large responses are prepared every second
     await server.serve()
     if clock:
         clock.cancel()
 
 
-async def nothing(scope: object, receive: object, send: object) -> None:
+async def unused_app(scope: object, receive: object, send: object) -> None:
     raise NotImplementedError
 
 

@@ -4,21 +4,23 @@ import argparse
 import sys
 from contextlib import ExitStack
 
-from bench.servers import servers
+from bench.servers import run_servers
 
 SIZES = (1_000, 10_000, 100_000)
 
 
 def main() -> int:
-    asked = read_arguments()
+    options = read_arguments()
     with ExitStack() as stack:
-        where = stack.enter_context(servers())
+        server_note = stack.enter_context(run_servers())
         import django
 
         django.setup()
         from bench.pages import run
 
-        return run.run(asked.sizes, rounds=asked.rounds, keep=asked.keep, write=asked.write, where=where)
+        return run.run(
+            options.sizes, rounds=options.rounds, keep=options.keep, write=options.write, server_note=server_note
+        )
 
 
 def read_arguments() -> argparse.Namespace:

@@ -47,10 +47,10 @@ from registry.services import search_entries
 from registry.services.authoring import indexing
 
 BATCH = 500
-BEGAN = datetime(2026, 1, 5, 9, tzinfo=UTC)
+START = datetime(2026, 1, 5, 9, tzinfo=UTC)
 PEOPLE = 200
 TAGS = 40
-OF_ANN = 40
+ANNS_INTEGRATIONS = 40
 """Ann is the author of the integrations below this number, in registries of every size. Likewise, Cora always leads the
 first team.
 """
@@ -59,11 +59,11 @@ STATES = {16: ("approved", "draft"), 17: ("approved", "draft"), 18: ("in_review"
 CODES = ("retry-without-jitter", "breaker-without-alert", "sla-missing", "contact-missing")
 SIGNATURE = base64.b64encode(bytes(64)).decode()
 KEY = "0" * 16
-Say = Callable[[str], None]
+Report = Callable[[str], None]
 
 
 @dataclass(slots=True)
-class Place:
+class Catalog:
     """The catalog entries that all integrations refer to."""
 
     people: list[Person]
@@ -73,15 +73,15 @@ class Place:
     tags: list[Tag]
 
 
-def fill(count: int, say: Say) -> None:
+def fill(count: int, report: Report) -> None:
     """Create this number of integrations with everything that belongs to them, using one process per core."""
-    place = make_place(count)
-    with tables.indexes_later():
-        known = _fill_all(place, count, say)
-        tables.copy([SearchWord(text=each) for each in sorted(known)])
-        say("making indexes")
-    tables.go_on_counting((Integration, Revision, Review))
-    say("making statistics")
+    catalog = make_catalog(count)
+    with tables.defer_indexes():
+        vocabulary = _fill_all(catalog, count, report)
+        tables.copy([SearchWord(text=word) for word in sorted(vocabulary)])
+        report("making indexes")
+    tables.reset_sequences((Integration, Revision, Review))
+    report("making statistics")
     with connection.cursor() as cursor:
         cursor.execute("VACUUM ANALYZE")
 
@@ -90,117 +90,126 @@ def add_large() -> None:
     """Add the integration with 42 contracts, unless it exists."""
     if Integration.objects.filter(slug=records.LARGE).exists():
         return
-    people, systems = list(Person.objects.order_by("pk")), {each.slug: each for each in System.objects.all()}
-    place = Place(people, systems, Team.objects.count(), list(Environment.objects.all()), list(Tag.objects.all()))
+    people, systems = list(Person.objects.order_by("pk")), {system.slug: system for system in System.objects.all()}
+    catalog = Catalog(people, systems, Team.objects.count(), list(Environment.objects.all()), list(Tag.objects.all()))
     # A multiple of twenty has one version, which is in force.
-    write(place, [(Integration.objects.latest("pk").pk // 20 + 1) * 20], records.large)
+    write(catalog, [(Integration.objects.latest("pk").pk // 20 + 1) * 20], records.make_large_design)
 
 
-def _fill_all(place: Place, count: int, say: Say) -> set[str]:
+def _fill_all(catalog: Catalog, count: int, report: Report) -> set[str]:
     """Write all batches. Return the words in them."""
-    known: set[str] = set()
+    vocabulary: set[str] = set()
     batches = [range(first, min(first + BATCH, count + 1)) for first in range(1, count + 1, BATCH)]
     # Close the connection before forking. Each child inherits the catalog in memory and opens its own connection.
     connection.close()
     context = multiprocessing.get_context("fork")
     with ProcessPoolExecutor(len(os.sched_getaffinity(0)), mp_context=context) as pool:
-        for batch, met in zip(batches, pool.map(partial(write, place), batches), strict=True):
-            known |= met
-            say(f"{batch[-1]:,} of {count:,}")
-    return known
+        for batch, batch_words in zip(batches, pool.map(partial(write, catalog), batches), strict=True):
+            vocabulary |= batch_words
+            report(f"{batch[-1]:,} of {count:,}")
+    return vocabulary
 
 
-def write(place: Place, numbers: Iterable[int], make: Callable[..., records.Design] = records.design) -> set[str]:
+def write(
+    catalog: Catalog, numbers: Iterable[int], make: Callable[..., records.Design] = records.make_design
+) -> set[str]:
     """Write the integrations with these numbers. Return the words in them."""
     rows: dict[type[Model], list[Any]] = {}
     for number in numbers:
-        for row in _integration(make(number, systems=len(place.systems), teams=place.teams), place):
+        for row in _build_integration_rows(make(number, systems=len(catalog.systems), teams=catalog.teams), catalog):
             rows.setdefault(type(row), []).append(row)
     # Integrations and revisions refer to each other, which is checked at the end of the transaction.
     with transaction.atomic():
-        for each in rows.values():
-            tables.copy(each)
-    return {word for each in rows[SearchEntry] for word in words.extract_dictionary_words(each.vector)}
+        for table_rows in rows.values():
+            tables.copy(table_rows)
+    return {word for entry in rows[SearchEntry] for word in words.extract_dictionary_words(entry.vector)}
 
 
-def make_place(count: int) -> Place:
+def make_catalog(count: int) -> Catalog:
     """Create users, teams, systems and environments. The number of systems and teams grows with the number of
     integrations.
     """
     systems, teams = max(20, count // 10), max(10, count // 50)
     people = [
-        Person(username=f"person-{n}", first_name=records.codename(n * 4), last_name=f"Number {n}")
+        Person(username=f"person-{n}", first_name=records.make_codename(n * 4), last_name=f"Number {n}")
         for n in range(PEOPLE)
     ]
     people[0].username, people[1].username = "ann", "cora"
-    for each in people:
-        each.set_unusable_password()
+    for person in people:
+        person.set_unusable_password()
     Person.objects.bulk_create(people)
     people[0].groups.add(Group.objects.get(name="lead-architects"))
-    made = Team.objects.bulk_create(
-        Team(slug=records.team_slug(n), name=records.team_slug(n).replace("-", " ").capitalize()) for n in range(teams)
+    team_rows = Team.objects.bulk_create(
+        Team(slug=records.make_team_slug(n), name=records.make_team_slug(n).replace("-", " ").capitalize())
+        for n in range(teams)
     )
     Membership.objects.bulk_create(
         Membership(
             team=team, person=people[1 if n == seat == 0 else 2 + (n * 3 + seat) % (PEOPLE - 2)], is_lead=not seat
         )
-        for n, team in enumerate(made)
+        for n, team in enumerate(team_rows)
         for seat in range(3)
     )
-    named = System.objects.bulk_create(
+    system_rows = System.objects.bulk_create(
         System(
-            slug=records.system_slug(n),
-            name=records.system_slug(n).replace("-", " ").capitalize(),
+            slug=records.make_system_slug(n),
+            name=records.make_system_slug(n).replace("-", " ").capitalize(),
             description="Made up.",
-            team=made[n % teams],
+            team=team_rows[n % teams],
         )
         for n in range(systems)
     )
-    places = [
+    environments = [
         Environment(slug=slug, name=slug.capitalize(), position=n, is_production=slug == "production")
         for n, slug in enumerate(("staging", "production"))
     ]
-    Environment.objects.bulk_create(places)
-    ReleaseCounter.objects.bulk_create(ReleaseCounter(environment=each, number=count) for each in places)
-    found = [
-        *map(search_entries.build_system_row, named),
-        *map(search_entries.build_team_row, made),
-        *map(search_entries.build_environment_row, places),
+    Environment.objects.bulk_create(environments)
+    ReleaseCounter.objects.bulk_create(
+        ReleaseCounter(environment=environment, number=count) for environment in environments
+    )
+    search_rows = [
+        *map(search_entries.build_system_row, system_rows),
+        *map(search_entries.build_team_row, team_rows),
+        *map(search_entries.build_environment_row, environments),
     ]
-    tables.copy([search_entries.build_entry(row) for row in found])
+    tables.copy([search_entries.build_entry(row) for row in search_rows])
     tags = Tag.objects.bulk_create(Tag(slug=f"tag-{n}") for n in range(TAGS))
-    return Place(people, {each.slug: each for each in named}, teams, places, tags)
+    return Catalog(people, {system.slug: system for system in system_rows}, teams, environments, tags)
 
 
-def _integration(design: records.Design, place: Place) -> Iterator[Model]:
+def _build_integration_rows(design: records.Design, catalog: Catalog) -> Iterator[Model]:
     """Yield the rows of one integration, each after the rows it refers to."""
     number = design.number
-    turn, at = number % 20, BEGAN + timedelta(minutes=number)
-    author = place.people[0 if number < OF_ANN else 1 + number % (PEOPLE - 1)]
+    turn, at = number % 20, START + timedelta(minutes=number)
+    author = catalog.people[0 if number < ANNS_INTEGRATIONS else 1 + number % (PEOPLE - 1)]
     integration = Integration(
         pk=number, name=design.name, slug=design.slug, created_by=author, created_at=at, updated_at=at
     )
-    found = _findings(number)
-    chain = list(_revisions(integration, design.document, STATES.get(turn, ("approved",)), author, at))
+    findings = _make_findings(number)
+    chain = list(_build_revisions(integration, design.document, STATES.get(turn, ("approved",)), author, at))
     (oldest, _), (newest, record) = chain[0], chain[-1]
     indexing.copy_record_fields(integration, record)
-    indexing.set_finding_counts(integration, found, at=at)
+    indexing.set_finding_counts(integration, findings, at=at)
     integration.current_id = newest.pk
     integration.in_force_id = oldest.pk if oldest.approved_at else None
     integration.state = "active" if oldest.approved_at else "proposed"
     yield integration
-    for revision, said in chain:
+    for revision, revision_record in chain:
         yield revision
         yield Contribution(revision=revision, person=author, first_at=at)
-        yield from (row for made in indexing.build_rows(revision, said, found).values() for row in made)
+        yield from (
+            row
+            for index_rows in indexing.build_rows(revision, revision_record, findings).values()
+            for row in index_rows
+        )
         if revision.state != Revision.State.DRAFT:
-            yield from _review(revision, place, author, at)
+            yield from _build_review_rows(revision, catalog, author, at)
         if revision.approved_at:
-            yield from _releases(revision, said, place, at)
+            yield from _build_releases(revision, revision_record, catalog, at)
     yield from (
         search_entries.build_entry(row, integration) for row in pieces.build_rows(design.name, design.slug, record)
     )
-    yield from (Tagging(integration=integration, tag=place.tags[each]) for each in {number % TAGS, number % 7})
+    yield from (Tagging(integration=integration, tag=catalog.tags[index]) for index in {number % TAGS, number % 7})
     for kind in ("integration.created", "revision.saved"):
         subject = f"integration/{design.slug}"
         yield Event(
@@ -213,22 +222,22 @@ def _integration(design: records.Design, place: Place) -> Iterator[Model]:
         )
 
 
-def _revisions(
+def _build_revisions(
     integration: Integration, document: dict[str, Any], states: tuple[str, ...], author: Person, at: datetime
 ) -> Iterator[tuple[Revision, DesignRecord]]:
-    for place, state in enumerate(states, start=1):
-        record = documents.parse(document if place == 1 else records.amended(document))
+    for number, state in enumerate(states, start=1):
+        record = documents.parse(document if number == 1 else records.amend(document))
         dumped, approved = documents.dump(record), state == "approved"
         revision = Revision(
-            pk=integration.pk * 2 + place,
+            pk=integration.pk * 2 + number,
             integration=integration,
-            number=place,
-            major=1 if approved or place > 1 else 0,
+            number=number,
+            major=1 if approved or number > 1 else 0,
             minor=0 if approved else 1,
             state=state,
             document=dumped,
-            content_hash=_sha256(dumped),
-            section_hashes={name: _sha256(each) for name, each in dumped.items()},
+            content_hash=_hash_value(dumped),
+            section_hashes={name: _hash_value(section) for name, section in dumped.items()},
             change_note="As generated.",
             created_by=author,
             created_at=at,
@@ -238,7 +247,7 @@ def _revisions(
         yield revision, record
 
 
-def _review(revision: Revision, place: Place, author: Person, at: datetime) -> Iterator[Model]:
+def _build_review_rows(revision: Revision, catalog: Catalog, author: Person, at: datetime) -> Iterator[Model]:
     approved = revision.approved_at is not None
     review = Review(
         pk=revision.pk,
@@ -258,9 +267,9 @@ def _review(revision: Revision, place: Place, author: Person, at: datetime) -> I
         ended_by=author if approved else None,
     )
     yield review
-    first = author.pk - place.people[0].pk
+    first = author.pk - catalog.people[0].pk
     for seat, role in enumerate(Role if approved else list(Role)[:2]):
-        signer = place.people[(first + seat) % PEOPLE]
+        signer = catalog.people[(first + seat) % PEOPLE]
         yield SignOff(
             review=review,
             role=role,
@@ -278,37 +287,37 @@ def _review(revision: Revision, place: Place, author: Person, at: datetime) -> I
         )
 
 
-def _releases(revision: Revision, record: DesignRecord, place: Place, at: datetime) -> Iterator[Release]:
+def _build_releases(revision: Revision, record: DesignRecord, catalog: Catalog, at: datetime) -> Iterator[Release]:
     body = documents.to_canonical_bytes(compile_settings(record, "production"))
     sha256 = hashlib.sha256(body).hexdigest()
-    for each in place.environments:
+    for environment in catalog.environments:
         yield Release(
             integration=revision.integration,
-            environment=each,
+            environment=environment,
             number=revision.integration_id,
             body=body,
             sha256=sha256,
             revision=revision,
             content_hash=revision.content_hash,
             epoch=1,
-            released_by=place.people[2],
+            released_by=catalog.people[2],
             released_at=at,
             signature=SIGNATURE,
             key_id=KEY,
         )
 
 
-def _sha256(value: Any) -> str:
+def _hash_value(value: Any) -> str:
     return hashlib.sha256(documents.to_canonical_bytes(value)).hexdigest()
 
 
-def _findings(number: int) -> list[Finding]:
+def _make_findings(number: int) -> list[Finding]:
     """Return plausible findings, because running all rules on each integration would take longer than
     everything else.
     """
-    chance = random.Random(-number)  # noqa: S311 - nothing secret
+    rng = random.Random(-number)  # noqa: S311 - nothing secret
     return [
-        Finding(code, chance.choice((Severity.WARNING, Severity.HINT)), "sla", "Made up.", "Nothing.")
+        Finding(code, rng.choice((Severity.WARNING, Severity.HINT)), "sla", "Made up.", "Nothing.")
         for code in CODES
-        if chance.random() < 0.3
+        if rng.random() < 0.3
     ]

@@ -38,20 +38,20 @@ Costs = dict[str, dict[int, Cost]]
 
 
 @override_settings(ROOT_URLCONF=bare.__name__)
-def measure(visits: list[Visit], databases: Databases, *, rounds: int, say: Callable[[str], None]) -> Costs:
+def measure(visits: list[Visit], databases: Databases, *, rounds: int, report: Callable[[str], None]) -> Costs:
     """Open each page once per round at every size, so that other load on the machine affects all sizes alike."""
     costs: Costs = {}
     for number, visit in enumerate(visits, start=1):
-        say(f"{number} of {len(visits)}: {visit.name}")
+        report(f"{number} of {len(visits)}: {visit.name}")
         costs[visit.name] = _measure(visit, databases, rounds)
     return costs
 
 
 def _measure(visit: Visit, databases: Databases, rounds: int) -> dict[int, Cost]:
     costs = {size: Cost() for size in databases}
-    opened = {size: _opener(visit, database) for size, database in databases.items()}
+    openers = {size: _make_opener(visit, database) for size, database in databases.items()}
     for turn in range(rounds):
-        for size, open_page in opened.items():
+        for size, open_page in openers.items():
             cost = costs[size]
             if len(cost.times_ms) < MIN_TIMES or cost.median_ms < SLOW_MS:
                 milliseconds, queries, length = open_page()
@@ -63,31 +63,31 @@ def _measure(visit: Visit, databases: Databases, rounds: int) -> dict[int, Cost]
     return costs
 
 
-def _opener(visit: Visit, database: BaseDatabaseWrapper) -> Callable[[], tuple[float, int, int]]:
-    with connected(database):
+def _make_opener(visit: Visit, database: BaseDatabaseWrapper) -> Callable[[], tuple[float, int, int]]:
+    with use_database(database):
         client = Client()
         if visit.user:
             client.force_login(Person.objects.get(username=visit.user))
         address = visit.address()
-    clock = processor_time.clock(database)
+    clock = processor_time.make_clock(database)
     headers = {"HX-Request": "true", "HX-Target": visit.part} if visit.part else {}
 
     def open_page() -> tuple[float, int, int]:
         if not visit.is_cached:
             caches["template_fragments"].clear()
-        with connected(database), counted(database) as count:
-            begun = clock()
-            answer = client.get(address, headers=headers)
-            milliseconds = (clock() - begun) * 1_000
-        if answer.status_code != 200:
-            raise RuntimeError(f"{address} answered {answer.status_code}")
-        return milliseconds, count(), len(answer.content)
+        with use_database(database), count_queries(database) as count:
+            started = clock()
+            response = client.get(address, headers=headers)
+            milliseconds = (clock() - started) * 1_000
+        if response.status_code != 200:
+            raise RuntimeError(f"{address} answered {response.status_code}")
+        return milliseconds, count(), len(response.content)
 
     return open_page
 
 
 @contextmanager
-def connected(database: BaseDatabaseWrapper) -> Iterator[None]:
+def use_database(database: BaseDatabaseWrapper) -> Iterator[None]:
     """Make Django use this database."""
     before = connections["default"]
     connections["default"] = database
@@ -98,7 +98,7 @@ def connected(database: BaseDatabaseWrapper) -> Iterator[None]:
 
 
 @contextmanager
-def counted(database: BaseDatabaseWrapper) -> Iterator[Callable[[], int]]:
+def count_queries(database: BaseDatabaseWrapper) -> Iterator[Callable[[], int]]:
     """Count the queries in this block."""
     number = 0
 

@@ -7,7 +7,7 @@ from pathlib import Path
 from django.db.backends.base.base import BaseDatabaseWrapper
 
 
-def clock(database: BaseDatabaseWrapper) -> Callable[[], float]:
+def make_clock(database: BaseDatabaseWrapper) -> Callable[[], float]:
     """Return a clock in seconds. It shows elapsed time if the backend isn't a process on this Linux machine."""
     database.ensure_connection()
     process = Path("/proc", str(database.connection.info.backend_pid))

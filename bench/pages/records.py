@@ -32,7 +32,7 @@ _VERBS = """
 approve book cancel check confirm correct count create deliver match move notify pay plan price print publish refund
 release send
 """
-WHY = (
+REASONS = (
     "so that nobody types it twice",
     "before the shops open",
     "within a minute of the customer's choice",
@@ -55,68 +55,75 @@ class Design:
     name: str
     slug: str
     document: dict[str, Any]
-    is_whole: bool
+    is_full: bool
 
 
-def system_slug(number: int) -> str:
+def make_system_slug(number: int) -> str:
     return f"{NOUNS[number % len(NOUNS)]}-{KINDS[number // len(NOUNS) % len(KINDS)]}-{number}"
 
 
-def team_slug(number: int) -> str:
+def make_team_slug(number: int) -> str:
     return f"{NOUNS[number * 7 % len(NOUNS)]}-team-{number}"
 
 
-def codename(number: int) -> str:
+def make_codename(number: int) -> str:
     """Return a project name. Every few integrations share one."""
-    chance = random.Random(number // 4)  # noqa: S311 - nothing secret
-    return "".join(chance.choice(SYLLABLES) for _ in range(4)).capitalize()
+    rng = random.Random(number // 4)  # noqa: S311 - nothing secret
+    return "".join(rng.choice(SYLLABLES) for _ in range(4)).capitalize()
 
 
-def design(number: int, *, systems: int, teams: int) -> Design:
+def make_design(number: int, *, systems: int, teams: int) -> Design:
     """Return the integration with this number. `systems` and `teams` are the numbers of systems and teams to choose
     from.
     """
-    chance = random.Random(number)  # noqa: S311 - nothing secret
-    one, other = chance.sample(NOUNS, 2)
-    consumer, provider = chance.randrange(systems), chance.randrange(systems)
+    rng = random.Random(number)  # noqa: S311 - nothing secret
+    noun, other_noun = rng.sample(NOUNS, 2)
+    consumer, provider = rng.randrange(systems), rng.randrange(systems)
     parties = [
-        {"role": role, "system": system_slug(each), "team": team_slug(each % teams), "contact": f"{role}@example.com"}
-        for role, each in (("consumer", consumer), ("provider", provider))
+        {
+            "role": role,
+            "system": make_system_slug(system_number),
+            "team": make_team_slug(system_number % teams),
+            "contact": f"{role}@example.com",
+        }
+        for role, system_number in (("consumer", consumer), ("provider", provider))
     ]
     marker = f" Ask {MARKER} first." if number in MARKED else ""
     overview = {
-        "project": codename(number),
-        "type": chance.choice(("synchronous", "synchronous", "asynchronous", "bidirectional")),
-        "criticality": chance.choice(("low", "medium", "medium", "high", "critical")),
-        "purpose": f"{chance.choice(VERBS).capitalize()} the {one} of each {other}, {chance.choice(WHY)}.{marker}",
+        "project": make_codename(number),
+        "type": rng.choice(("synchronous", "synchronous", "asynchronous", "bidirectional")),
+        "criticality": rng.choice(("low", "medium", "medium", "high", "critical")),
+        "purpose": f"{rng.choice(VERBS).capitalize()} the {noun} of each {other_noun}, {rng.choice(REASONS)}.{marker}",
     }
-    is_whole = number % ONE_IN == 0
-    body = (_whole if is_whole else _small)(chance, one, parties, number)
+    is_full = number % ONE_IN == 0
+    body = (_make_full_document if is_full else _make_small_document)(rng, noun, parties, number)
     document = body | {"overview": body.get("overview", {}) | overview, "parties": parties}
-    return Design(number, f"{one.capitalize()} to {other} {number}", f"{one}-to-{other}-{number}", document, is_whole)
+    return Design(
+        number, f"{noun.capitalize()} to {other_noun} {number}", f"{noun}-to-{other_noun}-{number}", document, is_full
+    )
 
 
-def large(number: int, *, systems: int, teams: int) -> Design:
+def make_large_design(number: int, *, systems: int, teams: int) -> Design:
     """Return an integration with 42 contracts, each as complete as the first one of the demo."""
-    made = design(number, systems=systems, teams=teams)
-    story = next(each for each in files.load_stories() if each.slug == "orders-to-payments")
-    sides = {party["role"]: party["system"] for party in made.document["parties"]}
+    base = make_design(number, systems=systems, teams=teams)
+    story = next(candidate for candidate in files.load_stories() if candidate.slug == "orders-to-payments")
+    sides = {party["role"]: party["system"] for party in base.document["parties"]}
     contracts = [story.steps[-1].document["contracts"][0] | sides | {"name": f"{noun}-api"} for noun in NOUNS[:42]]
-    return Design(number, "Many contracts", LARGE, made.document | {"contracts": contracts}, is_whole=True)
+    return Design(number, "Many contracts", LARGE, base.document | {"contracts": contracts}, is_full=True)
 
 
-def amended(document: dict[str, Any]) -> dict[str, Any]:
+def amend(document: dict[str, Any]) -> dict[str, Any]:
     """Return an edited copy of the document, with another purpose, busier contracts and one error fewer."""
     contracts = [
-        each | {"expected_requests_per_minute": 2_500, "errors": each.get("errors", [])[1:]}
-        for each in document.get("contracts", [])
+        contract | {"expected_requests_per_minute": 2_500, "errors": contract.get("errors", [])[1:]}
+        for contract in document.get("contracts", [])
     ]
     overview = document["overview"] | {"purpose": document["overview"]["purpose"] + " It is to be told twice."}
     return document | {"contracts": contracts, "overview": overview}
 
 
-def _small(chance: random.Random, noun: str, parties: list[dict[str, str]], number: int) -> dict[str, Any]:
-    verb = chance.choice(VERBS)
+def _make_small_document(rng: random.Random, noun: str, parties: list[dict[str, str]], number: int) -> dict[str, Any]:
+    verb = rng.choice(VERBS)
     contract = {
         "name": f"{noun}-api",
         "protocol": "rest",
@@ -124,7 +131,7 @@ def _small(chance: random.Random, noun: str, parties: list[dict[str, str]], numb
         "provider": parties[1]["system"],
         "idempotent": True,
         "idempotency_header": "Idempotency-Key",
-        "expected_requests_per_minute": chance.randrange(1, 2_000),
+        "expected_requests_per_minute": rng.randrange(1, 2_000),
         "authentication": {"type": "oauth2_client_credentials", "token_endpoint": "https://auth.example.com/token"},
         "base_urls": [{"environment": "production", "url": f"https://{parties[1]['system']}.example.com/v1"}],
         "operations": [
@@ -149,29 +156,33 @@ def _small(chance: random.Random, noun: str, parties: list[dict[str, str]], numb
         },
     }
     topics = [{"name": f"{noun}s.{number // NEAR}.events", "kind": "topic", "broker": "kafka-main", "partitions": 12}]
-    return {"contracts": [contract], "topics": topics if chance.random() < 0.3 else []}
+    return {"contracts": [contract], "topics": topics if rng.random() < 0.3 else []}
 
 
-def _whole(chance: random.Random, noun: str, parties: list[dict[str, str]], number: int) -> dict[str, Any]:
-    text, topics = chance.choice(_templates())
-    said = {"Payment": noun.capitalize(), "payment": noun, "groenmarkt": f"{codename(number).lower()}{number // NEAR}"}
-    said |= {topic: f"{topic}.{number // NEAR}" for topic in topics}
-    for word, instead in said.items():
-        text = text.replace(word, instead)
+def _make_full_document(rng: random.Random, noun: str, parties: list[dict[str, str]], number: int) -> dict[str, Any]:
+    text, topics = rng.choice(_load_templates())
+    replacements = {
+        "Payment": noun.capitalize(),
+        "payment": noun,
+        "groenmarkt": f"{make_codename(number).lower()}{number // NEAR}",
+    }
+    replacements |= {topic: f"{topic}.{number // NEAR}" for topic in topics}
+    for word, replacement in replacements.items():
+        text = text.replace(word, replacement)
     document: dict[str, Any] = json.loads(text)
-    for each in document.get("contracts", []):
-        each |= {"consumer": parties[0]["system"], "provider": parties[1]["system"]}
+    for contract in document.get("contracts", []):
+        contract |= {"consumer": parties[0]["system"], "provider": parties[1]["system"]}
     return document
 
 
 @functools.cache
-def _templates() -> list[tuple[str, list[str]]]:
+def _load_templates() -> list[tuple[str, list[str]]]:
     """Return the demo's documents, which are as long and varied as real ones, each with the names of its topics."""
-    found = []
+    templates = []
     for story in files.load_stories():
         document = dict(story.steps[-1].document)
         # If several names start with the same text, only replace the shortest one, which changes the others as well.
-        names = sorted((each["name"] for each in document.get("topics", [])), key=len)
-        first = [name for place, name in enumerate(names) if not name.startswith(tuple(names[:place]))]
-        found.append((json.dumps(document), first))
-    return found
+        names = sorted((topic["name"] for topic in document.get("topics", [])), key=len)
+        prefixes = [name for index, name in enumerate(names) if not name.startswith(tuple(names[:index]))]
+        templates.append((json.dumps(document), prefixes))
+    return templates

@@ -22,41 +22,45 @@ SELECT pg_database_size(current_database()), (SELECT count(*) FROM registry_sear
 """
 
 
-def run(sizes: Sequence[int], *, rounds: int, keep: bool, write: bool, where: str) -> int:
+def run(sizes: Sequence[int], *, rounds: int, keep: bool, write: bool, server_note: str) -> int:
     """Fill the databases, measure and report. Return 1 if a page needs more queries in a larger registry."""
-    begun = time.monotonic()
+    started = time.monotonic()
     with connection.cursor() as cursor:
         cursor.execute("SELECT current_setting('server_version_num')::int / 10000")
-        where = f"PostgreSQL {cursor.fetchone()[0]} {where}"
-    databases = {size: _database(size, keep=keep) for size in sorted(sizes)}
-    told = [_filled(size, database) for size, database in databases.items()]
-    with step("Opening pages") as say:
-        found = report.lines(measure.measure(visits.all_visits(), databases, rounds=rounds, say=say))
-    lines = list(report.table(found))
+        server_note = f"PostgreSQL {cursor.fetchone()[0]} {server_note}"
+    databases = {size: _connect(size, keep=keep) for size in sorted(sizes)}
+    summaries = [_fill(size, database) for size, database in databases.items()]
+    with step("Opening pages") as report_progress:
+        page_lines = report.build_lines(
+            measure.measure(visits.list_visits(), databases, rounds=rounds, report=report_progress)
+        )
+    lines = list(report.format_table(page_lines))
     print("\n" + "\n".join(lines))
     if write:
-        performance.write("bench.pages", "\n".join(_written(lines, told, where, rounds)), performance.DETAILS)
+        performance.write(
+            "bench.pages", "\n".join(_build_section(lines, summaries, server_note, rounds)), performance.DETAILS
+        )
     for database in databases.values():
         database.close()
     if not keep:
         for size in sizes:
-            _drop(_name(size))
-    slower = [each for each in found if each.grew > 2]
-    more = [each for each in found if each.asks_more]
-    took = time.monotonic() - begun
-    print(f"\n{len(found)} pages in {took:.0f} s; {len(slower)} at least twice as slow at {max(sizes):,}.")
-    for each in more:
-        print(f"More queries where there is more: {each.name}, {each.queries}")
-    return 1 if more else 0
+            _drop(_name_database(size))
+    slower = [line for line in page_lines if line.growth > 2]
+    growing = [line for line in page_lines if line.has_more_queries]
+    took = time.monotonic() - started
+    print(f"\n{len(page_lines)} pages in {took:.0f} s; {len(slower)} at least twice as slow at {max(sizes):,}.")
+    for line in growing:
+        print(f"More queries where there is more: {line.name}, {line.queries}")
+    return 1 if growing else 0
 
 
-def _name(size: int) -> str:
+def _name_database(size: int) -> str:
     return f"registry_bench_{size}"
 
 
-def _database(size: int, *, keep: bool) -> BaseDatabaseWrapper:
+def _connect(size: int, *, keep: bool) -> BaseDatabaseWrapper:
     """Return a connection to the database for this size. Creates the database, unless an existing one is to be kept."""
-    name = _name(size)
+    name = _name_database(size)
     if not keep:
         _drop(name)
     with connection.cursor() as cursor:
@@ -73,16 +77,16 @@ def _drop(name: str) -> None:
         cursor.execute(sql.SQL("DROP DATABASE IF EXISTS {}").format(sql.Identifier(name)))
 
 
-def _filled(size: int, database: BaseDatabaseWrapper) -> str:
+def _fill(size: int, database: BaseDatabaseWrapper) -> str:
     """Create the tables and integrations if they are missing. Return a summary with the duration and the
     size on disk.
     """
-    with measure.connected(database), step(f"Filling {size:,} integrations") as say:
+    with measure.use_database(database), step(f"Filling {size:,} integrations") as report_progress:
         call_command("migrate", interactive=False, verbosity=0)
         if not Integration.objects.exists():
-            begun = time.monotonic()
-            load.fill(size, say)
-            _note(f"filled in {time.monotonic() - begun:.0f} s")
+            started = time.monotonic()
+            load.fill(size, report_progress)
+            _store_note(f"filled in {time.monotonic() - started:.0f} s")
         load.add_large()
         with connection.cursor() as cursor:
             cursor.execute(SIZES)
@@ -90,31 +94,31 @@ def _filled(size: int, database: BaseDatabaseWrapper) -> str:
     return f"{size:,} integrations: {on_disk / 2**20:,.0f} MB, {entries:,} search entries, {note}"
 
 
-def _note(text: str) -> None:
+def _store_note(text: str) -> None:
     """Store a note as the database's comment, for later runs that reuse the database."""
     with connection.cursor() as cursor:
         name = sql.Identifier(connection.settings_dict["NAME"])
         cursor.execute(sql.SQL("COMMENT ON DATABASE {} IS {}").format(name, sql.Literal(text)))
 
 
-def _written(lines: list[str], told: list[str], where: str, rounds: int) -> list[str]:
+def _build_section(lines: list[str], summaries: list[str], server_note: str, rounds: int) -> list[str]:
     return [
         "## Pages",
         "",
-        f"`python -m bench.pages --write` on {datetime.now(UTC):%d %B %Y}: {machine.describe()}; {where}.{_busy()}",
+        f"`python -m bench.pages --write` on {datetime.now(UTC):%d %B %Y}: {machine.describe()}; {server_note}.{_describe_load()}",
         "Processor time of Django and its PostgreSQL backend together (elapsed time if PostgreSQL runs elsewhere).",
         f"Django's test client opens each page at every size in turns; medians of {rounds - 1} rounds after a first,",
         "in milliseconds. The ratios are between sizes, and to a bare Django view with one query at the largest size.",
         f"One in {records.ONE_IN} has a whole document, the others one contract. Of twenty, eighteen are in",
         "force, two of those with a draft, one is in review, one is a first draft.",
         "",
-        *(f"- {each}" for each in told),
+        *(f"- {summary}" for summary in summaries),
         "",
         *lines,
     ]
 
 
-def _busy() -> str:
+def _describe_load() -> str:
     """Return a note about other load on the machine, which slows all sizes alike."""
     average = os.getloadavg()[2]
     return f" The machine was busy with other work: load {average:.0f}." if average > 3 else ""

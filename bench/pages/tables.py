@@ -15,14 +15,14 @@ def copy(rows: Sequence[Model]) -> None:
     if not rows:
         return
     model = type(rows[0])
-    fields = _fields(rows[0])
-    names = [sql.Identifier(str(each.column)) for each in fields]
+    fields = _list_fields(rows[0])
+    names = [sql.Identifier(str(field.column)) for field in fields]
     statement = sql.SQL("COPY {} ({}) FROM STDIN").format(
         sql.Identifier(model._meta.db_table), sql.SQL(", ").join(names)
     )
-    with connection.cursor() as cursor, cursor.copy(statement) as into:
+    with connection.cursor() as cursor, cursor.copy(statement) as writer:
         for row in rows:
-            into.write_row([each.get_db_prep_save(each.pre_save(row, add=True), connection) for each in fields])
+            writer.write_row([field.get_db_prep_save(field.pre_save(row, add=True), connection) for field in fields])
 
 
 INDEXES = """
@@ -33,7 +33,7 @@ WHERE nspname = 'public' AND NOT indisunique AND NOT indisprimary
 
 
 @contextmanager
-def indexes_later() -> Iterator[None]:
+def defer_indexes() -> Iterator[None]:
     """Drop the indexes that only speed up queries, and create them again at the end. This is faster than updating them
     for each row.
     """
@@ -49,7 +49,7 @@ def indexes_later() -> Iterator[None]:
             cursor.execute(definition)
 
 
-def go_on_counting(models: Iterable[type[Model]]) -> None:
+def reset_sequences(models: Iterable[type[Model]]) -> None:
     """Set the tables' sequences to continue after the keys that were inserted."""
     with connection.cursor() as cursor:
         for model in models:
@@ -61,12 +61,12 @@ def go_on_counting(models: Iterable[type[Model]]) -> None:
             )
 
 
-def _fields(row: Model) -> "list[Field[Any, Any]]":
+def _list_fields(row: Model) -> "list[Field[Any, Any]]":
     """Return the columns to insert: all except generated keys and columns with a database default."""
     return [
-        each
-        for each in row._meta.concrete_fields
-        if not (isinstance(each, AutoField) and row.pk is None)
-        and not isinstance(getattr(row, each.attname), DatabaseDefault)
-        and not each.generated
+        field
+        for field in row._meta.concrete_fields
+        if not (isinstance(field, AutoField) and row.pk is None)
+        and not isinstance(getattr(row, field.attname), DatabaseDefault)
+        and not field.generated
     ]

@@ -19,11 +19,11 @@ from pathlib import Path
 from server.demo_clients import runtimes
 from server.environment import env
 from server.places import PROJECT
-from server.processes import dying_with_parent
-from server.supervise import answers, stop_on_signals
+from server.processes import wrap_to_exit_with_parent
+from server.supervise import is_responding, stop_on_signals
 
 Process = subprocess.Popen[str]
-Said = queue.Queue[tuple[str, str]]
+OutputQueue = queue.Queue[tuple[str, str]]
 """What the clients say, with their names."""
 SDK = PROJECT / "sdk" / "python" / "src"
 
@@ -32,10 +32,10 @@ class CannotStart(Exception):
     """The clients cannot start. The message says why, and what to do."""
 
 
-def arguments() -> argparse.Namespace:
+def parse_arguments() -> argparse.Namespace:
     parser = argparse.ArgumentParser(prog="manage.py demo-clients", description=__doc__)
-    here = f"http://{env('HOST', '127.0.0.1')}:{env('PORT', '8000')}"
-    parser.add_argument("--url", default=here, help="the registry (%(default)s)")
+    default_url = f"http://{env('HOST', '127.0.0.1')}:{env('PORT', '8000')}"
+    parser.add_argument("--url", default=default_url, help="the registry (%(default)s)")
     parser.add_argument("--token", default=os.environ.get("REGISTRY_TOKEN"), help="a service token; one is issued here")
     parser.add_argument("--environment", default="local", help="whose settings, where a token is issued (%(default)s)")
     parser.add_argument("--system", default="order-service", help="who calls, where a token is issued (%(default)s)")
@@ -59,89 +59,89 @@ def arguments() -> argparse.Namespace:
 
 def main() -> int:
     stop_on_signals()
-    given = arguments()
+    options = parse_arguments()
     try:
-        require_registry(given.url)
+        require_registry(options.url)
         with (
-            token_for(given) as token,
-            loyalty_of(given) as loyalty,
-            tempfile.TemporaryDirectory(prefix="demo-clients-") as kept,
+            provide_token(options) as token,
+            provide_loyalty_access(options) as loyalty,
+            tempfile.TemporaryDirectory(prefix="demo-clients-") as folder,
         ):
-            said: Said = queue.Queue()
-            with alerts_of(given, Path(kept) / "alerting", said):
-                return run(given, token, loyalty, Path(kept), said)
-    except CannotStart as problem:
-        print(problem, file=sys.stderr)
+            output: OutputQueue = queue.Queue()
+            with run_alerting(options, Path(folder) / "alerting", output):
+                return run(options, token, loyalty, Path(folder), output)
+    except CannotStart as error:
+        print(error, file=sys.stderr)
         return 1
     except KeyboardInterrupt:
         return 0
 
 
 def require_registry(url: str) -> None:
-    if not answers(f"{url}/healthz/live"):
+    if not is_responding(f"{url}/healthz/live"):
         raise CannotStart(f"No registry answers at {url}. Start one with make run, or say --url.")
 
 
 @contextlib.contextmanager
-def token_for(given: argparse.Namespace) -> Iterator[str]:
+def provide_token(options: argparse.Namespace) -> Iterator[str]:
     """Yield the given token, or a temporary one that is issued in the database of the local demo."""
-    if given.token:
-        yield given.token
+    if options.token:
+        yield options.token
         return
     import django
 
     os.environ.setdefault("DJANGO_SETTINGS_MODULE", "server.settings")
     django.setup()
-    from server.demo_clients.tokens import CannotIssue, issued
+    from server.demo_clients.tokens import CannotIssue, temporary_service_token
 
     try:
-        with issued(given.system, given.environment) as plain:
-            yield plain
-    except CannotIssue as problem:
-        raise CannotStart(f"{problem} Make one on the Account page, and say --token, or REGISTRY_TOKEN=…") from None
+        with temporary_service_token(options.system, options.environment) as token:
+            yield token
+    except CannotIssue as error:
+        raise CannotStart(f"{error} Make one on the Account page, and say --token, or REGISTRY_TOKEN=…") from None
 
 
 @contextlib.contextmanager
-def loyalty_of(given: argparse.Namespace) -> Iterator[tuple[str, str] | None]:
+def provide_loyalty_access(options: argparse.Namespace) -> Iterator[tuple[str, str] | None]:
     """Yield the address of the local demo's streams and a token for their reader, or None for another registry."""
-    if given.token:
+    if options.token:
         yield None
         return
     from registry.management.demo_letters import build_url
-    from server.demo_clients.tokens import CannotIssue, issued
+    from server.demo_clients.tokens import CannotIssue, temporary_service_token
 
     try:
-        with issued("loyalty-service", "production") as plain:
-            yield build_url(), plain
-    except CannotIssue as problem:
-        raise CannotStart(str(problem)) from None
+        with temporary_service_token("loyalty-service", "production") as token:
+            yield build_url(), token
+    except CannotIssue as error:
+        raise CannotStart(str(error)) from None
 
 
 @contextlib.contextmanager
-def alerts_of(given: argparse.Namespace, folder: Path, said: Said) -> Iterator[None]:
+def run_alerting(options: argparse.Namespace, folder: Path, output: OutputQueue) -> Iterator[None]:
     """Alert about the local demo, if Prometheus and Alertmanager are installed."""
     from server.demo_clients import alerting
 
-    if given.token or not alerting.programs():
+    if options.token or not alerting.find_programs():
         yield
         return
     from registry.monitoring import RENDERINGS
     from registry.services.monitoring import designs
-    from server.demo_clients.tokens import issued_to_administrator
+    from server.demo_clients.tokens import temporary_admin_token
 
-    def tell(found: alerting.Notification) -> None:
-        said.put(("alert", f"{found.status} for {found.receiver}: {found.summary}"))
+    def notify(notification: alerting.Notification) -> None:
+        output.put(("alert", f"{notification.status} for {notification.receiver}: {notification.summary}"))
 
-    files = {each.name: "".join(each.write(designs.iter_subjects())) for each in RENDERINGS}
+    files = {rendering.name: "".join(rendering.write(designs.iter_subjects())) for rendering in RENDERINGS}
     with (
-        issued_to_administrator() as token,
-        alerting.alerting(
+        temporary_admin_token() as token,
+        alerting.run(
             folder,
-            registry=given.url,
+            registry=options.url,
             token=token,
             rules=files["prometheus-rules"],
             routes=files["alertmanager"],
-            tell=tell,
+            notify=notify,
             metrics_token=os.environ.get("METRICS_TOKEN", ""),
         ) as prometheus,
     ):
@@ -149,53 +149,68 @@ def alerts_of(given: argparse.Namespace, folder: Path, said: Said) -> Iterator[N
         yield
 
 
-def consumer_commands(languages: list[str]) -> dict[str, list[str]]:
+def build_consumer_commands(languages: list[str]) -> dict[str, list[str]]:
     commands = {}
     for language in languages:
         try:
-            commands[language] = runtimes.consumer_command(language)
-        except runtimes.Unavailable as problem:
-            print(f"No consumer in {language.capitalize()}: {problem}", flush=True)
+            commands[language] = runtimes.build_consumer_command(language)
+        except runtimes.Unavailable as error:
+            print(f"No consumer in {language.capitalize()}: {error}", flush=True)
     if not commands:
         raise CannotStart("None of these languages can be used here.")
     return commands
 
 
-def run(given: argparse.Namespace, token: str, loyalty: tuple[str, str] | None, kept: Path, said: Said) -> int:
-    consumers = itertools.cycle(consumer_commands(given.languages).items())
+def run(
+    options: argparse.Namespace, token: str, loyalty: tuple[str, str] | None, folder: Path, output: OutputQueue
+) -> int:
+    consumers = itertools.cycle(build_consumer_commands(options.languages).items())
     processes: list[Process] = []
     session = secrets.token_hex(2)
     python = [sys.executable, "-m"]
     environment = os.environ | {"PYTHONPATH": f"{SDK}{os.pathsep}{PROJECT}", "REGISTRY_TOKEN": token}
     try:
-        if given.provider is None:
-            provider = [*python, "server.demo_clients.provider", str(given.provider_port)]
-            processes.append(start("provider", provider, environment, said))
-            require_provider(processes[0], said, given.provider_port)
-        for number in range(1, given.count + 1):
+        if options.provider is None:
+            provider = [*python, "server.demo_clients.provider", str(options.provider_port)]
+            processes.append(start("provider", provider, environment, output))
+            require_provider(processes[0], output, options.provider_port)
+        for number in range(1, options.count + 1):
             language, command = next(consumers)
             name = f"orders-{number}-{language}"
-            told = [given.url, f"{name}-{session}", given.integration, given.contract, str(kept / name)]
-            told += [given.provider] if given.provider else []
-            processes.append(start(name, [*command, *told], environment, said))
+            consumer_arguments = [
+                options.url,
+                f"{name}-{session}",
+                options.integration,
+                options.contract,
+                str(folder / name),
+            ]
+            consumer_arguments += [options.provider] if options.provider else []
+            processes.append(start(name, [*command, *consumer_arguments], environment, output))
         if loyalty:
-            streams, for_loyalty = loyalty
-            reader = [*python, "server.demo_clients.loyalty", str(given.loyalty_port), streams, str(kept), given.url]
-            processes.insert(0, start("loyalty", reader, environment | {"REGISTRY_TOKEN": for_loyalty}, said))
-        introduce(given, has_loyalty=loyalty is not None)
-        return follow(processes[-given.count :], said)
+            streams, loyalty_token = loyalty
+            reader = [
+                *python,
+                "server.demo_clients.loyalty",
+                str(options.loyalty_port),
+                streams,
+                str(folder),
+                options.url,
+            ]
+            processes.insert(0, start("loyalty", reader, environment | {"REGISTRY_TOKEN": loyalty_token}, output))
+        print_introduction(options, has_loyalty=loyalty is not None)
+        return follow(processes[-options.count :], output)
     except KeyboardInterrupt:
         print("\nStopping.", flush=True)
         return 0
     finally:
-        for each in (signal.SIGTERM, signal.SIGHUP, signal.SIGINT):
-            signal.signal(each, signal.SIG_IGN)
+        for signal_number in (signal.SIGTERM, signal.SIGHUP, signal.SIGINT):
+            signal.signal(signal_number, signal.SIG_IGN)
         stop(processes)
 
 
-def start(name: str, command: list[str], environment: dict[str, str], said: Said) -> Process:
+def start(name: str, command: list[str], environment: dict[str, str], output: OutputQueue) -> Process:
     process = subprocess.Popen(
-        dying_with_parent(command, signal.SIGTERM),
+        wrap_to_exit_with_parent(command, signal.SIGTERM),
         stdin=subprocess.DEVNULL,
         stdout=subprocess.PIPE,
         stderr=subprocess.STDOUT,
@@ -204,7 +219,7 @@ def start(name: str, command: list[str], environment: dict[str, str], said: Said
         env=environment,
         start_new_session=True,
     )
-    threading.Thread(target=listen, args=(name, process, said.put), daemon=True).start()
+    threading.Thread(target=listen, args=(name, process, output.put), daemon=True).start()
     return process
 
 
@@ -212,56 +227,58 @@ def listen(name: str, process: Process, put: Callable[[tuple[str, str]], None]) 
     assert process.stdout
     for line in process.stdout:
         try:
-            found = json.loads(line)
-            put((name, next(iter(found.values()))))
+            message = json.loads(line)
+            put((name, next(iter(message.values()))))
         except (ValueError, AttributeError, StopIteration):
             put((name, line.rstrip()))
 
 
-def require_provider(process: Process, said: Said, port: int) -> None:
+def require_provider(process: Process, output: OutputQueue, port: int) -> None:
     last = "it said nothing"
-    while process.poll() is None or not said.empty():
+    while process.poll() is None or not output.empty():
         with contextlib.suppress(queue.Empty):
-            last = said.get(timeout=0.2)[1]
+            last = output.get(timeout=0.2)[1]
         if last == "ready":
             return
     raise CannotStart(f"The provider cannot listen on port {port}: {last}. Say --provider-port or --provider.")
 
 
-def introduce(given: argparse.Namespace, *, has_loyalty: bool) -> None:
-    where = given.provider or f"http://127.0.0.1:{given.provider_port}/"
-    print(f"{given.count} consumers call {given.contract} of {given.integration}. Ctrl-C ends them.", flush=True)
-    if given.provider is None:
-        print(f"Break the provider on its page, {where} , or: curl -d as=500 {where}behave  (as=well fixes it)")
+def print_introduction(options: argparse.Namespace, *, has_loyalty: bool) -> None:
+    provider_url = options.provider or f"http://127.0.0.1:{options.provider_port}/"
+    print(f"{options.count} consumers call {options.contract} of {options.integration}. Ctrl-C ends them.", flush=True)
+    if options.provider is None:
+        print(
+            f"Break the provider on its page, {provider_url} , or: curl -d as=500 {provider_url}behave  (as=well fixes it)"
+        )
     if has_loyalty:
-        page = f"http://127.0.0.1:{given.loyalty_port}/"
+        page = f"http://127.0.0.1:{options.loyalty_port}/"
         print(f"The loyalty service knows no Belgian customers. Fix it: {page} , or: curl -d as=well {page}behave")
-        print(f"Then redrive the failed messages: {given.url}/dead-letters/")
-    print(f"Change a setting and have it signed: {given.url}/integrations/{given.integration}/\n", flush=True)
+        print(f"Then redrive the failed messages: {options.url}/dead-letters/")
+    print(f"Change a setting and have it signed: {options.url}/integrations/{options.integration}/\n", flush=True)
 
 
-def follow(consumers: list[Process], said: Said) -> int:
+def follow(consumers: list[Process], output: OutputQueue) -> int:
     while True:
         with contextlib.suppress(queue.Empty):
-            name, what = said.get(timeout=0.2)
-            print(f"{time.strftime('%H:%M:%S')}  {name:<15} {what}", flush=True)
+            name, text = output.get(timeout=0.2)
+            print(f"{time.strftime('%H:%M:%S')}  {name:<15} {text}", flush=True)
             continue
-        if all(each.poll() is not None for each in consumers):
+        if all(consumer.poll() is not None for consumer in consumers):
             print("The consumers have ended.", file=sys.stderr)
             return 1
 
 
 def stop(processes: list[Process]) -> None:
-    for each in processes:
-        if each.poll() is None:
-            each.send_signal(signal.SIGTERM)
+    for process in processes:
+        if process.poll() is None:
+            process.send_signal(signal.SIGTERM)
     deadline = time.monotonic() + 5
-    for each in processes:
+    for process in processes:
         try:
-            each.wait(max(0.1, deadline - time.monotonic()))
+            process.wait(max(0.1, deadline - time.monotonic()))
         except subprocess.TimeoutExpired:
-            each.kill()
-            each.wait()
+            process.kill()
+            process.wait()
 
 
 if __name__ == "__main__":

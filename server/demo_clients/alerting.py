@@ -18,8 +18,8 @@ from urllib.parse import quote, unquote
 
 import yaml
 
-from server.embedded import server_environment
-from server.processes import free_port, spawn, start_until_ready, stop
+from server.embedded import build_server_environment
+from server.processes import find_free_port, spawn, start_until_ready, stop
 
 INTERVAL = "2s"
 
@@ -36,7 +36,7 @@ class Notification:
     summary: str
 
 
-def programs() -> tuple[str, str] | None:
+def find_programs() -> tuple[str, str] | None:
     """Return the paths of Prometheus and Alertmanager, or None if one of them is not installed."""
     prometheus = shutil.which("prometheus")
     alertmanager = shutil.which("prometheus-alertmanager") or shutil.which("alertmanager")
@@ -44,78 +44,78 @@ def programs() -> tuple[str, str] | None:
 
 
 @contextmanager
-def alerting(
+def run(
     folder: Path,
     *,
     registry: str,
     token: str,
     rules: str,
     routes: str,
-    tell: Callable[[Notification], None],
+    notify: Callable[[Notification], None],
     metrics_token: str = "",
 ) -> Iterator[str]:
     """Run both until the block ends, and yield the URL of Prometheus.
 
     `rules` and `routes` are the generated files. The registry also receives all alerts, with the personal token.
     """
-    found = programs()
-    assert found
-    prometheus, alertmanager = found
+    paths = find_programs()
+    assert paths
+    prometheus, alertmanager = paths
     folder.mkdir(parents=True, exist_ok=True)
     with ExitStack() as stack:
-        receiver = stack.enter_context(_receiver(tell))
-        alerts, metrics = free_port(), free_port()
-        own = _alertmanager(yaml.safe_load(routes), receiver, registry, token)
-        _write(folder / "alertmanager.yml", own)
+        receiver = stack.enter_context(_run_receiver(notify))
+        alerts, metrics = find_free_port(), find_free_port()
+        config = _build_alertmanager_config(yaml.safe_load(routes), receiver, registry, token)
+        _write(folder / "alertmanager.yml", config)
         (folder / "rules.yml").write_text(rules, encoding="utf-8")
-        _write(folder / "prometheus.yml", _prometheus(registry, alerts, metrics_token))
+        _write(folder / "prometheus.yml", _build_prometheus_config(registry, alerts, metrics_token))
         for name, command, port in (
             ("alertmanager", [alertmanager, "--cluster.listen-address="], alerts),
             ("prometheus", [prometheus], metrics),
         ):
             command += [f"--config.file={folder / name}.yml", f"--web.listen-address=127.0.0.1:{port}"]
             command.append(f"--storage.{'tsdb.' if name == 'prometheus' else ''}path={folder / name}")
-            stack.enter_context(_running(name, command, port, folder / f"{name}.log"))
+            stack.enter_context(_run_process(name, command, port, folder / f"{name}.log"))
         yield f"http://127.0.0.1:{metrics}"
 
 
-def _prometheus(registry: str, alertmanager: int, metrics_token: str) -> dict[str, Any]:
-    scraped: dict[str, Any] = {
+def _build_prometheus_config(registry: str, alertmanager: int, metrics_token: str) -> dict[str, Any]:
+    scrape_config: dict[str, Any] = {
         "job_name": "registry",
         "static_configs": [{"targets": [registry.removeprefix("http://")]}],
     }
     if metrics_token:
-        scraped["authorization"] = {"credentials": metrics_token}
+        scrape_config["authorization"] = {"credentials": metrics_token}
     return {
         "global": {"scrape_interval": INTERVAL, "evaluation_interval": INTERVAL},
         "rule_files": ["rules.yml"],
         "alerting": {"alertmanagers": [{"static_configs": [{"targets": [f"127.0.0.1:{alertmanager}"]}]}]},
-        "scrape_configs": [scraped],
+        "scrape_configs": [scrape_config],
     }
 
 
-def _alertmanager(generated: dict[str, Any], receiver: str, registry: str, token: str) -> dict[str, Any]:
+def _build_alertmanager_config(generated: dict[str, Any], receiver: str, registry: str, token: str) -> dict[str, Any]:
     """Keep the generated routes, and replace all receivers."""
-    names = [each["name"] for each in generated["receivers"] if len(each) > 1]
-    empty = [{"name": each["name"]} for each in generated["receivers"] if len(each) == 1]
+    names = [entry["name"] for entry in generated["receivers"] if len(entry) > 1]
+    empty = [{"name": entry["name"]} for entry in generated["receivers"] if len(entry) == 1]
     local = [{"name": name, "webhook_configs": [{"url": f"{receiver}/{quote(name, safe='')}"}]} for name in names]
-    back = {"url": f"{registry}/api/v1/alerts", "http_config": {"authorization": {"credentials": token}}}
+    registry_webhook = {"url": f"{registry}/api/v1/alerts", "http_config": {"authorization": {"credentials": token}}}
     route = generated["route"] | {"group_wait": "0s", "group_interval": "1s"}
     route["routes"] = [{"receiver": "registry", "continue": True}, *route["routes"]]
-    receivers = [*empty, *local, {"name": "registry", "webhook_configs": [back]}]
+    receivers = [*empty, *local, {"name": "registry", "webhook_configs": [registry_webhook]}]
     return {"route": route, "inhibit_rules": generated["inhibit_rules"], "receivers": receivers}
 
 
 @contextmanager
-def _receiver(tell: Callable[[Notification], None]) -> Iterator[str]:
+def _run_receiver(notify: Callable[[Notification], None]) -> Iterator[str]:
     """Receive notifications, and yield the URL to which the name of a receiver is appended."""
 
     class Handler(BaseHTTPRequestHandler):
         def do_POST(self) -> None:
             body = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
-            for each in body["alerts"]:
-                name, summary = each["labels"]["alertname"], each["annotations"].get("summary", "")
-                tell(Notification(unquote(self.path[1:]), each["status"], name, summary))
+            for alert in body["alerts"]:
+                name, summary = alert["labels"]["alertname"], alert["annotations"].get("summary", "")
+                notify(Notification(unquote(self.path[1:]), alert["status"], name, summary))
             self.send_response(204)
             self.end_headers()
 
@@ -129,11 +129,11 @@ def _receiver(tell: Callable[[Notification], None]) -> Iterator[str]:
 
 
 @contextmanager
-def _running(name: str, command: list[str], port: int, log: Path) -> Iterator[None]:
+def _run_process(name: str, command: list[str], port: int, log: Path) -> Iterator[None]:
     process = start_until_ready(
-        lambda: spawn(command, log=log, dies_by=signal.SIGTERM, env=server_environment()),
-        lambda: _listens(port),
-        what=name.capitalize(),
+        lambda: spawn(command, log=log, exit_signal=signal.SIGTERM, env=build_server_environment()),
+        lambda: _is_listening(port),
+        name=name.capitalize(),
         log=log,
         seconds=60,
     )
@@ -143,10 +143,10 @@ def _running(name: str, command: list[str], port: int, log: Path) -> Iterator[No
         stop(process, by=signal.SIGTERM)
 
 
-def _listens(port: int) -> bool:
-    with socket.socket() as trial:
-        trial.settimeout(0.5)
-        return trial.connect_ex(("127.0.0.1", port)) == 0
+def _is_listening(port: int) -> bool:
+    with socket.socket() as probe:
+        probe.settimeout(0.5)
+        return probe.connect_ex(("127.0.0.1", port)) == 0
 
 
 def _write(file: Path, content: dict[str, Any]) -> None:

@@ -16,11 +16,11 @@ import httpx
 from integration_registry import CircuitOpen, Integration, LimitReached, Registry
 
 CALLS_PER_SECOND = 2
-TELL_EVERY_S = 5
+REPORT_EVERY_S = 5
 
 
-def say(what: str) -> None:
-    print(json.dumps({"said": what}), flush=True)
+def say(text: str) -> None:
+    print(json.dumps({"said": text}), flush=True)
 
 
 class Consumer:
@@ -32,65 +32,73 @@ class Consumer:
         self.outcomes: Counter[str] = Counter()
         self.seen: dict[str, Any] = {}
         self.breaker = "closed"
-        self.refused: str | None = None
+        self.last_refusal: str | None = None
 
     def call(self) -> None:
         order = f"ord_{random.randbytes(5).hex()}"  # noqa: S311 - a made-up order
         try:
             response = self.client.post("payments", json={"orderId": order, "amountCents": 8745})
             verdict = response.extensions["integration_registry"]
-            again = f" after {verdict.attempts} attempts" if verdict.attempts > 1 else ""
-            self.outcomes[f"{response.status_code}{again}"] += 1
+            suffix = f" after {verdict.attempts} attempts" if verdict.attempts > 1 else ""
+            self.outcomes[f"{response.status_code}{suffix}"] += 1
         except CircuitOpen:
             self.outcomes["not sent, circuit open"] += 1
-        except LimitReached as full:
-            self.outcomes[f"not sent, {full.limit} reached"] += 1
+        except LimitReached as error:
+            self.outcomes[f"not sent, {error.limit} reached"] += 1
         except httpx.TimeoutException:
             self.outcomes["timed out"] += 1
         except httpx.TransportError:
             self.outcomes["no answer"] += 1
 
-    def look(self) -> None:
+    def report_changes(self) -> None:
         """Print changes of the release, of single settings and of the circuit breaker, and refused releases."""
-        held = self.integration.held
-        assert held
-        contract = held.settings.contracts[self.contract]
-        seen = {"release": held.settings.release, **flat(asdict(contract))}
-        if self.seen and seen != self.seen:
-            names = sorted(name for name in {*seen, *self.seen} if seen.get(name) != self.seen.get(name))
-            changes = [f"{name} {self.seen.get(name)} → {seen.get(name)}" for name in names if name != "release"]
-            say(f"uses release {held.settings.release} now: {'; '.join(changes) or 'nothing that matters here'}")
-        self.seen = seen
+        current = self.integration.held
+        assert current
+        contract = current.settings.contracts[self.contract]
+        flat_settings = {"release": current.settings.release, **flatten(asdict(contract))}
+        if self.seen and flat_settings != self.seen:
+            names = sorted(
+                name for name in {*flat_settings, *self.seen} if flat_settings.get(name) != self.seen.get(name)
+            )
+            changes = [
+                f"{name} {self.seen.get(name)} → {flat_settings.get(name)}" for name in names if name != "release"
+            ]
+            say(f"uses release {current.settings.release} now: {'; '.join(changes) or 'nothing that matters here'}")
+        self.seen = flat_settings
         state, _ = self.integration.outlet(self.contract).line.breaker(contract)
         if state != self.breaker:
             say(f"circuit breaker: {self.breaker} → {state}")
             self.breaker = state
-        if self.integration.refused != self.refused:
-            self.refused = self.integration.refused
-            say(f"refuses the newest release: {self.refused}" if self.refused else "accepts the newest release again")
+        if self.integration.refused != self.last_refusal:
+            self.last_refusal = self.integration.refused
+            say(
+                f"refuses the newest release: {self.last_refusal}"
+                if self.last_refusal
+                else "accepts the newest release again"
+            )
 
-    def tell(self) -> None:
+    def report_outcomes(self) -> None:
         """Print one line about the last few seconds."""
-        told = ", ".join(f"{count} × {outcome}" for outcome, count in sorted(self.outcomes.items()))
-        say(f"{sum(self.outcomes.values())} calls: {told}" if told else "no calls")
+        summary = ", ".join(f"{count} × {outcome}" for outcome, count in sorted(self.outcomes.items()))
+        say(f"{sum(self.outcomes.values())} calls: {summary}" if summary else "no calls")
         self.outcomes.clear()
 
 
-def flat(part: dict[str, Any], before: str = "") -> dict[str, str]:
+def flatten(part: dict[str, Any], prefix: str = "") -> dict[str, str]:
     """Flatten nested settings into names with dots."""
-    found: dict[str, str] = {}
+    flattened: dict[str, str] = {}
     for name, value in part.items():
         if isinstance(value, dict):
-            found |= flat(value, f"{before}{name}.")
+            flattened |= flatten(value, f"{prefix}{name}.")
         else:
-            found[before + name] = str(value)
-    return found
+            flattened[prefix + name] = str(value)
+    return flattened
 
 
 def main() -> int:
     url, name, integration_name, contract, cache_dir, *rest = sys.argv[1:]
-    for each in (signal.SIGTERM, signal.SIGINT):
-        signal.signal(each, interrupt)
+    for signal_number in (signal.SIGTERM, signal.SIGINT):
+        signal.signal(signal_number, interrupt)
     try:
         with Registry(url, os.environ["REGISTRY_TOKEN"], instance=name, cache_dir=Path(cache_dir)) as registry:
             integration = registry.integration(integration_name, wait_s=5)
@@ -104,21 +112,21 @@ def main() -> int:
 
 
 def has_settings(integration: Integration) -> bool:
-    held = integration.held
-    if held is None:
+    current = integration.held
+    if current is None:
         return False
-    say(f"uses release {held.settings.release} of {held.settings.environment}, from the {held.source}")
+    say(f"uses release {current.settings.release} of {current.settings.environment}, from the {current.source}")
     return True
 
 
 def run(consumer: Consumer) -> None:
-    told_at = time.monotonic()
+    reported_at = time.monotonic()
     while True:
         consumer.call()
-        consumer.look()
-        if time.monotonic() - told_at >= TELL_EVERY_S:
-            consumer.tell()
-            told_at = time.monotonic()
+        consumer.report_changes()
+        if time.monotonic() - reported_at >= REPORT_EVERY_S:
+            consumer.report_outcomes()
+            reported_at = time.monotonic()
         time.sleep(random.uniform(0.5, 1.5) / CALLS_PER_SECOND)  # noqa: S311 - so that they do not call in step
 
 

@@ -29,29 +29,29 @@ code { overflow-wrap: anywhere }
 """
 
 
-class Behaviour:
+class Behavior:
     """The current behavior, and the number of requests since it was chosen."""
 
-    def __init__(self, name: str, ways: Mapping[str, str]) -> None:
-        self.name, self.ways = name, ways
-        self.way = next(iter(ways))
+    def __init__(self, name: str, modes: Mapping[str, str]) -> None:
+        self.name, self.modes = name, modes
+        self.mode = next(iter(modes))
         self.counts: Counter[str] = Counter()
         self.lock = threading.Lock()
 
-    def count(self, what: str) -> int:
+    def count(self, outcome: str) -> int:
         with self.lock:
-            self.counts[what] += 1
-            return self.counts[what]
+            self.counts[outcome] += 1
+            return self.counts[outcome]
 
-    def behave(self, way: str) -> None:
+    def set_mode(self, mode: str) -> None:
         with self.lock:
-            self.way = way
+            self.mode = mode
             self.counts.clear()
-        print(json.dumps({self.name: f"now {self.ways[way]}"}), flush=True)
+        print(json.dumps({self.name: f"now {self.modes[mode]}"}), flush=True)
 
-    def told(self) -> str:
+    def summarize(self) -> str:
         with self.lock:
-            return ", ".join(f"{what} {count:,}" for what, count in self.counts.items())
+            return ", ".join(f"{outcome} {count:,}" for outcome, count in self.counts.items())
 
 
 class Handler(BaseHTTPRequestHandler):
@@ -59,7 +59,7 @@ class Handler(BaseHTTPRequestHandler):
 
     protocol_version = "HTTP/1.1"
     TITLE: ClassVar[str]
-    behaviour: ClassVar[Behaviour]
+    behaviour: ClassVar[Behavior]
 
     def do_GET(self) -> None:
         if self.path == "/":
@@ -71,37 +71,45 @@ class Handler(BaseHTTPRequestHandler):
 
     def do_POST(self) -> None:
         body = self.rfile.read(min(int(self.headers.get("Content-Length") or 0), 100_000))
-        ways = self.behaviour.ways
+        modes = self.behaviour.modes
         if self.path != "/behave":
             self.answer(404, b'{"code": "NOT_FOUND"}')
-        elif (way := parse_qs(body.decode(errors="replace")).get("as", [""])[0]) in ways:
-            self.behaviour.behave(way)
-            self.answer(303, b"", more={"Location": "/"})
+        elif (mode := parse_qs(body.decode(errors="replace")).get("as", [""])[0]) in modes:
+            self.behaviour.set_mode(mode)
+            self.answer(303, b"", extra_headers={"Location": "/"})
         else:
-            self.answer(400, f"as= must be one of: {', '.join(ways)}\n".encode(), "text/plain")
+            self.answer(400, f"as= must be one of: {', '.join(modes)}\n".encode(), "text/plain")
 
     def page(self) -> str:
-        way, ways = self.behaviour.way, self.behaviour.ways
+        mode, modes = self.behaviour.mode, self.behaviour.modes
         buttons = "".join(
-            f'<button name="as" value="{each}" aria-pressed="{str(each == way).lower()}">{html.escape(told)}</button>'
-            for each, told in ways.items()
+            f'<button name="as" value="{name}" aria-pressed="{str(name == mode).lower()}">{html.escape(description)}</button>'
+            for name, description in modes.items()
         )
-        told = self.behaviour.told()
+        summary = self.behaviour.summarize()
         return PAGE.format(
             title=html.escape(self.TITLE),
-            now=html.escape(ways[way]),
-            answered=f"Since then: {told}." if told else "",
+            now=html.escape(modes[mode]),
+            answered=f"Since then: {summary}." if summary else "",
             buttons=buttons,
-            other=next(each for each in ways if each != way),
-            port=port_asked(),
+            other=next(name for name in modes if name != mode),
+            port=get_port_argument(),
         )
 
     def answer(
-        self, status: int, body: bytes, kind: str = "application/json", more: dict[str, str] | None = None
+        self,
+        status: int,
+        body: bytes,
+        content_type: str = "application/json",
+        extra_headers: dict[str, str] | None = None,
     ) -> None:
         self.send_response(status)
-        headers = {"Content-Type": kind, "Content-Length": str(len(body)), "Cache-Control": "no-store"}
-        for name, value in {**headers, "Content-Security-Policy": "default-src 'self'", **(more or {})}.items():
+        headers = {"Content-Type": content_type, "Content-Length": str(len(body)), "Cache-Control": "no-store"}
+        for name, value in {
+            **headers,
+            "Content-Security-Policy": "default-src 'self'",
+            **(extra_headers or {}),
+        }.items():
             self.send_header(name, value)
         self.end_headers()
         self.wfile.write(body)
@@ -122,5 +130,5 @@ class Server(ThreadingHTTPServer):
         """Ignore clients that closed the connection early."""
 
 
-def port_asked() -> int:
+def get_port_argument() -> int:
     return int(sys.argv[1])

@@ -7,9 +7,9 @@ import sys
 import time
 import uuid
 
-from server.demo_clients.page import Behaviour, Handler, Server, port_asked
+from server.demo_clients.page import Behavior, Handler, Server, get_port_argument
 
-WAYS = {
+MODES = {
     "well": "answers as it should",
     "500": "answers 500: retried, then the breaker opens",
     "503": "answers 503: the error table says fail fast",
@@ -18,14 +18,14 @@ WAYS = {
     "cut": "cuts each connection",
     "half": "fails every second call",
 }
-ASKED = "asked"
+REQUESTS = "asked"
 
 
 class Provider(Handler):
     """Serves the page, and the API under /v1/."""
 
     TITLE = "Payment service of the demo"
-    behaviour = Behaviour("provider", WAYS)
+    behaviour = Behavior("provider", MODES)
 
     def do_GET(self) -> None:
         if self.path.startswith("/v1/"):
@@ -41,30 +41,30 @@ class Provider(Handler):
             super().do_POST()
 
     def pay(self) -> None:
-        way = self.next_way()
-        if way == "slow":
+        mode = self.pick_mode()
+        if mode == "slow":
             time.sleep(5)
-        if way == "cut":
+        if mode == "cut":
             self.connection.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
             self.close_connection = True
             self.connection.close()
-        elif way in ("500", "503"):
-            self.answer(int(way), json.dumps({"code": "INTERNAL_ERROR" if way == "500" else "UNAVAILABLE"}).encode())
-        elif way == "429":
-            self.answer(429, b'{"code": "RATE_LIMITED"}', more={"Retry-After": "2"})
+        elif mode in ("500", "503"):
+            self.answer(int(mode), json.dumps({"code": "INTERNAL_ERROR" if mode == "500" else "UNAVAILABLE"}).encode())
+        elif mode == "429":
+            self.answer(429, b'{"code": "RATE_LIMITED"}', extra_headers={"Retry-After": "2"})
         else:
-            paid = {"paymentId": f"pay_{uuid.uuid4().hex[:12]}", "requestId": self.headers.get("X-Request-ID")}
-            self.answer(201, json.dumps({**paid, "state": "authorised"}).encode())
+            payment = {"paymentId": f"pay_{uuid.uuid4().hex[:12]}", "requestId": self.headers.get("X-Request-ID")}
+            self.answer(201, json.dumps({**payment, "state": "authorised"}).encode())
 
-    def next_way(self) -> str:
-        asked = self.behaviour.count(ASKED)
-        if self.behaviour.way == "half":
-            return "500" if asked % 2 else "well"
-        return self.behaviour.way
+    def pick_mode(self) -> str:
+        request_count = self.behaviour.count(REQUESTS)
+        if self.behaviour.mode == "half":
+            return "500" if request_count % 2 else "well"
+        return self.behaviour.mode
 
 
 def main() -> int:
-    with Server(port_asked(), Provider) as server:
+    with Server(get_port_argument(), Provider) as server:
         print(json.dumps({"provider": "ready"}), flush=True)
         try:
             server.serve_forever(0.1)

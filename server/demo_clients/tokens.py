@@ -19,7 +19,7 @@ class CannotIssue(Exception):
 
 
 @contextlib.contextmanager
-def issued(system: str, environment: str) -> Iterator[str]:
+def temporary_service_token(system: str, environment: str) -> Iterator[str]:
     """Yield the text of a new service token, and revoke it at the end."""
 
     def issue(by: Person) -> tuple[Token, str]:
@@ -31,32 +31,32 @@ def issued(system: str, environment: str) -> Iterator[str]:
             expires_at=timezone.now() + VALID_FOR,
         )
 
-    with _revoked_at_the_end(issue) as plain:
-        yield plain
+    with _issue_and_revoke(issue) as secret:
+        yield secret
 
 
 @contextlib.contextmanager
-def issued_to_administrator() -> Iterator[str]:
+def temporary_admin_token() -> Iterator[str]:
     """Yield the text of a new personal token of an administrator, and revoke it at the end."""
 
     def issue(by: Person) -> tuple[Token, str]:
         return tokens.issue_personal(name="demo-clients", person=by, by=by, expires_at=timezone.now() + VALID_FOR)
 
-    with _revoked_at_the_end(issue) as plain:
-        yield plain
+    with _issue_and_revoke(issue) as secret:
+        yield secret
 
 
 @contextlib.contextmanager
-def _revoked_at_the_end(issue: Callable[[Person], tuple[Token, str]]) -> Iterator[str]:
+def _issue_and_revoke(issue: Callable[[Person], tuple[Token, str]]) -> Iterator[str]:
     try:
         by = Person.objects.filter(is_superuser=True, is_active=True).order_by("pk").first()
         if by is None:
             raise CannotIssue("No one here may issue a token.")
-        token, plain = issue(by)
-    except (DatabaseError, System.DoesNotExist, Environment.DoesNotExist, DomainError) as problem:
-        raise CannotIssue(f"No token can be issued here: {problem}") from None
+        token, secret = issue(by)
+    except (DatabaseError, System.DoesNotExist, Environment.DoesNotExist, DomainError) as error:
+        raise CannotIssue(f"No token can be issued here: {error}") from None
     try:
-        yield plain
+        yield secret
     finally:
         with contextlib.suppress(DatabaseError, DomainError):
             tokens.revoke(token, by=by)

@@ -10,38 +10,38 @@ import sys
 
 import uvicorn
 
-from server.environment import BadEnvironment, env, number, redis_address
-from server.front.protocol import bound
-from server.front.reverse_proxy import PassedOn
-from server.front.shared_state import Desk
-from server.logs import log_lines
-from server.places import state_folder, web_socket
+from server.environment import BadEnvironment, env, env_int, parse_redis_url
+from server.front.protocol import bind_protocol
+from server.front.reverse_proxy import ReverseProxy
+from server.front.shared_state import FrontState
+from server.logs import configure_logging
+from server.places import get_state_folder, get_web_socket
 
 
 def main() -> int:
-    log_lines()
+    configure_logging()
     allow_many_connections()
     try:
-        state = state_folder()
+        state = get_state_folder()
         state.mkdir(parents=True, exist_ok=True, mode=0o700)
-        redis_url = redis_address(env("REDIS_URL")).client
+        redis_url = parse_redis_url(env("REDIS_URL")).client
         database_url = env("FRONT_DATABASE_URL", "") or env("DATABASE_URL")
-        desk = Desk(database_url=database_url, redis_url=redis_url, folder=state)
-        config = configured(desk, env("WEB_SOCKET", str(web_socket(state))))
-    except BadEnvironment as problem:
-        print(problem, file=sys.stderr)
+        front_state = FrontState(database_url=database_url, redis_url=redis_url, folder=state)
+        config = build_config(front_state, env("WEB_SOCKET", str(get_web_socket(state))))
+    except BadEnvironment as error:
+        print(error, file=sys.stderr)
         return 1
     with asyncio.Runner(loop_factory=config.get_loop_factory()) as runner:
-        runner.run(serve(desk, config))
+        runner.run(serve(front_state, config))
     return 0
 
 
-def configured(desk: Desk, socket: str) -> uvicorn.Config:
+def build_config(state: FrontState, socket: str) -> uvicorn.Config:
     return uvicorn.Config(
-        PassedOn(desk, socket),
+        ReverseProxy(state, socket),
         host=env("HOST", "127.0.0.1"),
-        port=number("PORT", default=8000),
-        http=bound(desk),
+        port=env_int("PORT", default=8000),
+        http=bind_protocol(state),
         loop="uvloop" if os.name != "nt" else "asyncio",
         ws="none",
         lifespan="off",
@@ -58,14 +58,14 @@ def configured(desk: Desk, socket: str) -> uvicorn.Config:
     )
 
 
-async def serve(desk: Desk, config: uvicorn.Config) -> None:
+async def serve(state: FrontState, config: uvicorn.Config) -> None:
     server = uvicorn.Server(config)
-    await desk.start()
-    clock = asyncio.create_task(desk.run(lambda: server.server_state.connections))
+    await state.start()
+    clock = asyncio.create_task(state.run(lambda: server.server_state.connections))
     try:
         await server.serve()
     finally:
-        desk.stop()
+        state.stop()
         clock.cancel()
         with contextlib.suppress(asyncio.CancelledError):
             await clock
@@ -73,9 +73,9 @@ async def serve(desk: Desk, config: uvicorn.Config) -> None:
 
 def allow_many_connections() -> None:
     """Raise the limit of open files, which often starts at 1,024. Each follower needs one."""
-    _, most = resource.getrlimit(resource.RLIMIT_NOFILE)
+    _, hard_limit = resource.getrlimit(resource.RLIMIT_NOFILE)
     with contextlib.suppress(ValueError, OSError):
-        resource.setrlimit(resource.RLIMIT_NOFILE, (most, most))
+        resource.setrlimit(resource.RLIMIT_NOFILE, (hard_limit, hard_limit))
 
 
 if __name__ == "__main__":

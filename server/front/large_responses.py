@@ -20,34 +20,34 @@ class LargeResponses:
     """The files of the current second. They are replaced and never changed, because sockets may still refer to them."""
 
     def __init__(self) -> None:
-        self._lead = b""
+        self._preamble = b""
         self._reads: Counter[bytes] = Counter()
         self._files: dict[bytes, int] = {}
 
-    def reset(self, lead: bytes) -> None:
+    def reset(self, preamble: bytes) -> None:
         """Start again with a new status line and date."""
-        self._lead = lead
+        self._preamble = preamble
         self._reads.clear()
         while self._files:
             os.close(self._files.popitem()[1])
 
-    def send(self, ready: PreparedResponse, transport: WriteTransport, socket: int) -> None:
+    def send(self, prepared: PreparedResponse, transport: WriteTransport, socket: int) -> None:
         """Send the response. The transport gets what the socket doesn't take at once, and handles all errors."""
-        file = self._files.get(ready.etag)
-        size, sent = len(self._lead) + len(ready.whole), 0
+        file = self._files.get(prepared.etag)
+        size, sent_bytes = len(self._preamble) + len(prepared.whole), 0
         if file is None:
-            self._count(ready)
+            self._count(prepared)
         elif not transport.get_write_buffer_size():
             try:
-                sent = os.sendfile(socket, file, 0, size)
+                sent_bytes = os.sendfile(socket, file, 0, size)
             except OSError:
-                sent = 0
-        if sent < size:
-            transport.write((self._lead + ready.whole)[sent:])
+                sent_bytes = 0
+        if sent_bytes < size:
+            transport.write((self._preamble + prepared.whole)[sent_bytes:])
 
-    def _count(self, ready: PreparedResponse) -> None:
-        self._reads[ready.etag] += 1
-        if self._reads[ready.etag] == MIN_READS and len(self._files) < MAX_FILES:
+    def _count(self, prepared: PreparedResponse) -> None:
+        self._reads[prepared.etag] += 1
+        if self._reads[prepared.etag] == MIN_READS and len(self._files) < MAX_FILES:
             with contextlib.suppress(OSError), tempfile.TemporaryFile(dir=FOLDER, buffering=0) as file:
-                file.write(self._lead + ready.whole)
-                self._files[ready.etag] = os.dup(file.fileno())
+                file.write(self._preamble + prepared.whole)
+                self._files[prepared.etag] = os.dup(file.fileno())

@@ -14,14 +14,14 @@ from api.live import access
 from registry.live.snapshot import Grant, Scope
 from registry.live.wire import PreparedResponse, encode_headers
 from server.front.large_responses import MIN_SIZE
-from server.front.shared_state import Desk, bookmark, retry
+from server.front.shared_state import FrontState, build_bookmark, build_retry
 
-UNUSUAL = frozenset({b"content-length", b"transfer-encoding", b"upgrade", b"expect"})
+SLOW_PATH_HEADERS = frozenset({b"content-length", b"transfer-encoding", b"upgrade", b"expect"})
 NO_BODY = (b"content-length", b"0")
 """The HTTP client of Java 17 sends this header with each GET."""
 MAX_HEAD_LENGTH = 64 * 1024
 IDLE_SWEEPS = 15
-UNREAD = 64 * 1024
+MAX_UNREAD_BYTES = 64 * 1024
 """The most unread data, in bytes, before a follower is disconnected. It can resume after the last id it received."""
 STREAM_HEAD = encode_headers(
     {
@@ -41,7 +41,7 @@ class SettingsRequest:
     path: bytes
     query: bytes
     authorization: bytes | None
-    held: bytes | None
+    client_etag: bytes | None
     last_id: bytes | None
     is_head: bool
     keep_alive: bool
@@ -50,24 +50,24 @@ class SettingsRequest:
 class SettingsProtocol(HttpToolsProtocol):
     """The protocol that uvicorn creates for each connection."""
 
-    desk: Desk
+    state: FrontState
     following: Grant | None = None
     parked: "asyncio.TimerHandle | bool" = False
     """Whether a response is pending. Later requests on this connection are not answered before it."""
     waits_for: tuple[Scope, bytes, Any] | None = None
-    is_overtaken = False
+    is_pipelined = False
     was_answered = False
     is_in_head = has_ended_head = is_in_message = False
     descriptor = 0
     head_bytes = 0
     idle_sweeps = 0
-    asked_in_turn = 0
+    awaited_turn = 0
     """The number of the database query that the response waits for."""
-    again: tuple[bytes, Grant, Scope] | None = None
+    last_request: tuple[bytes, Grant, Scope] | None = None
     """The bytes of the last request, its token, and the settings it can read. Most clients repeat exactly the same
     request.
     """
-    begun = 0
+    started_requests = 0
     """The number of requests that started in the last received data."""
 
     # --- uvicorn's callbacks ------------------------------------------------------------------------------------
@@ -80,11 +80,15 @@ class SettingsProtocol(HttpToolsProtocol):
             # Followers must not send anything else.
             self.transport.close()
             return
-        again = self.again
-        if again is not None and data == again[0] and self._answer_again(again[1], again[2]):
+        last_request = self.last_request
+        if (
+            last_request is not None
+            and data == last_request[0]
+            and self._answer_repeated(last_request[1], last_request[2])
+        ):
             return
         was_in_head, self.has_ended_head = self.is_in_head, False
-        was_between, self.begun, self.again = not self.is_in_message, 0, None
+        was_between, self.started_requests, self.last_request = not self.is_in_message, 0, None
         try:
             self.parser.feed_data(data)
         except httptools.HttpParserError:
@@ -97,29 +101,29 @@ class SettingsProtocol(HttpToolsProtocol):
             if self.head_bytes > MAX_HEAD_LENGTH:
                 self._refuse_head()
         if self.following is not None:
-            self._travel_light()
-        elif was_between and self.begun == 1 and not self.is_in_message and self.reader is not None:
-            self.again = (data, *self.reader)
+            self._free_memory()
+        elif was_between and self.started_requests == 1 and not self.is_in_message and self.reader is not None:
+            self.last_request = (data, *self.reader)
 
     def on_message_begin(self) -> None:
         self.is_in_head = self.is_in_message = True
-        self.begun += 1
+        self.started_requests += 1
         self.reader: tuple[Grant, Scope] | None = None
         self.url = b""
         self.headers = []
         self.authorization: bytes | None = None
-        self.held: bytes | None = None
-        self.is_usual = True
+        self.client_etag: bytes | None = None
+        self.is_simple = True
 
     def on_header(self, name: bytes, value: bytes) -> None:
         name = name.lower()
         if name == b"authorization":
-            self.is_usual = self.is_usual and self.authorization is None
+            self.is_simple = self.is_simple and self.authorization is None
             self.authorization = value
         elif name == b"if-none-match":
-            self.held = value if self.held is None else self.held + b"," + value
-        elif name in UNUSUAL and (name, value) != NO_BODY:
-            self.is_usual = False
+            self.client_etag = value if self.client_etag is None else self.client_etag + b"," + value
+        elif name in SLOW_PATH_HEADERS and (name, value) != NO_BODY:
+            self.is_simple = False
         self.headers.append((name, value))
 
     def on_headers_complete(self) -> None:
@@ -127,11 +131,11 @@ class SettingsProtocol(HttpToolsProtocol):
         self.head_bytes = self.idle_sweeps = 0
         if self.parked or self.transport.is_closing():
             # The request was pipelined behind a pending response. The client has to repeat it on a new connection.
-            self.is_overtaken = self.was_answered = True
-        elif self.is_usual and self.url.startswith(access.SETTINGS_PATH) and self._is_free() and self._answer():
+            self.is_pipelined = self.was_answered = True
+        elif self.is_simple and self.url.startswith(access.SETTINGS_PATH) and self._is_free() and self._answer():
             self.was_answered = True
         else:
-            self._go_usual_way()
+            self._delegate_to_uvicorn()
 
     def on_body(self, body: bytes) -> None:
         if not self.was_answered:
@@ -146,7 +150,7 @@ class SettingsProtocol(HttpToolsProtocol):
 
     def pause_writing(self) -> None:
         if self.following is not None:
-            self.desk.counts["dropped"] += 1
+            self.state.counts["dropped"] += 1
             self.transport.abort()
         else:
             super().pause_writing()
@@ -172,150 +176,164 @@ class SettingsProtocol(HttpToolsProtocol):
 
     def _answer(self) -> bool:
         """Answer the request now or later. Returns False if another process has to answer it."""
-        desk, parser = self.desk, self.parser
+        state, parser = self.state, self.parser
         method = parser.get_method()
-        if method not in (b"GET", b"HEAD") or parser.get_http_version() != "1.1" or not desk.snapshot.is_loaded:
+        if method not in (b"GET", b"HEAD") or parser.get_http_version() != "1.1" or not state.snapshot.is_loaded:
             return False
         keep_alive = parser.should_keep_alive()
         if self.authorization is not None and method == b"GET" and keep_alive:
-            grant = access.find_grant(desk.snapshot, self.authorization)
-            if grant is not None and grant.scope is not None and grant.ends_at > desk.now:
-                ready = grant.scope.responses.get(self.url)
-                if ready is not None:
+            grant = access.find_grant(state.snapshot, self.authorization)
+            if grant is not None and grant.scope is not None and grant.ends_at > state.now:
+                prepared = grant.scope.responses.get(self.url)
+                if prepared is not None:
                     self.reader = (grant, grant.scope)
-                    self._say(ready, grant)
+                    self._send_fast(prepared, grant)
                     return True
-        self.asked_in_turn = 0
+        self.awaited_turn = 0
         path, _, query = self.url.partition(b"?")
-        return self._consider(
-            SettingsRequest(path, query, self.authorization, self.held, self._last_id(), method == b"HEAD", keep_alive)
+        return self._handle(
+            SettingsRequest(
+                path,
+                query,
+                self.authorization,
+                self.client_etag,
+                self._get_last_event_id(),
+                method == b"HEAD",
+                keep_alive,
+            )
         )
 
-    def _answer_again(self, grant: Grant, scope: Scope) -> bool:
+    def _answer_repeated(self, grant: Grant, scope: Scope) -> bool:
         """Answer a request with the same bytes as the previous one without parsing it, if its token is still valid."""
-        ready = scope.responses.get(self.url)
-        if ready is None or grant.ends_at <= self.desk.now or self.flow.write_paused or self.transport.is_closing():
+        prepared = scope.responses.get(self.url)
+        if prepared is None or grant.ends_at <= self.state.now or self.flow.write_paused or self.transport.is_closing():
             return False
         self.idle_sweeps = 0
-        self._say(ready, grant)
+        self._send_fast(prepared, grant)
         return True
 
-    def _say(self, ready: PreparedResponse, grant: Grant) -> None:
+    def _send_fast(self, prepared: PreparedResponse, grant: Grant) -> None:
         grant.was_used = True
-        held, desk = self.held, self.desk
-        if held is not None and (held == ready.etag or is_unchanged(held.decode("latin-1"), ready.etag.decode())):
-            desk.counts["not_modified"] += 1
-            self.transport.write(desk.not_modified + ready.unchanged)
+        client_etag, state = self.client_etag, self.state
+        if client_etag is not None and (
+            client_etag == prepared.etag or is_unchanged(client_etag.decode("latin-1"), prepared.etag.decode())
+        ):
+            state.counts["not_modified"] += 1
+            self.transport.write(state.not_modified + prepared.unchanged)
             return
-        desk.counts["sent"] += 1
-        if len(ready.whole) < MIN_SIZE:
-            self.transport.write(desk.ok + ready.whole)
+        state.counts["sent"] += 1
+        if len(prepared.whole) < MIN_SIZE:
+            self.transport.write(state.ok + prepared.whole)
         else:
             self.descriptor = self.descriptor or self.transport.get_extra_info("socket").fileno()
-            desk.large.send(ready, self.transport, self.descriptor)
+            state.large.send(prepared, self.transport, self.descriptor)
 
-    def _consider(self, asked: SettingsRequest, *, is_last: bool = False) -> bool:
-        desk = self.desk
-        if asked.path not in (access.SETTINGS_PATH, access.STREAM_PATH) and not access.INTEGRATION_PATH.fullmatch(
-            asked.path
+    def _handle(self, request: SettingsRequest, *, is_last: bool = False) -> bool:
+        state = self.state
+        if request.path not in (access.SETTINGS_PATH, access.STREAM_PATH) and not access.INTEGRATION_PATH.fullmatch(
+            request.path
         ):
             return False
         try:
-            wait = access.parse_wait(asked.query.decode("latin-1"))
+            wait = access.parse_wait(request.query.decode("latin-1"))
         except access.BadQuery:
             return False
-        if asked.authorization is None:
-            return self._refuse(asked, "token-needed", access.TOKEN_MISSING)
-        grant = access.find_grant(desk.snapshot, asked.authorization)
-        if grant is None or grant.ends_at <= desk.now:
-            return self._doubt(asked, is_known=grant is not None, is_last=is_last)
+        if request.authorization is None:
+            return self._refuse(request, "token-needed", access.TOKEN_MISSING)
+        grant = access.find_grant(state.snapshot, request.authorization)
+        if grant is None or grant.ends_at <= state.now:
+            return self._handle_unknown_token(request, is_known=grant is not None, is_last=is_last)
         if grant.scope is None:
-            return self._refuse(asked, "not-allowed", access.PERSONAL_TOKEN, fix=access.PERSONAL_TOKEN_FIX)
+            return self._refuse(request, "not-allowed", access.PERSONAL_TOKEN, fix=access.PERSONAL_TOKEN_FIX)
         grant.was_used = True
-        counter = desk.snapshot.numbers.get(grant.scope.environment, 0)
-        if asked.path == access.STREAM_PATH:
-            return not asked.is_head and self._follow_from(asked, grant, grant.scope, counter)
-        ready = grant.scope.answer(asked.path)
-        if ready is None:
-            return self._refuse(asked, "not-found", access.NOT_SERVED)
-        return self._read(asked, grant.scope, ready, wait, counter, is_last=is_last)
+        counter = state.snapshot.numbers.get(grant.scope.environment, 0)
+        if request.path == access.STREAM_PATH:
+            return not request.is_head and self._follow_from(request, grant, grant.scope, counter)
+        prepared = grant.scope.answer(request.path)
+        if prepared is None:
+            return self._refuse(request, "not-found", access.NOT_SERVED)
+        return self._serve(request, grant.scope, prepared, wait, counter, is_last=is_last)
 
-    def _read(
+    def _serve(
         self,
-        asked: SettingsRequest,
+        request: SettingsRequest,
         scope: Scope,
-        ready: PreparedResponse,
+        prepared: PreparedResponse,
         wait: access.Wait | None,
         counter: int,
         *,
         is_last: bool,
     ) -> bool:
-        desk = self.desk
-        if wait and wait.after > counter and not self._has_asked_anew():
-            if not desk.stale_seconds and not is_last:
-                return self._ask_anew(asked)
+        state = self.state
+        if wait and wait.after > counter and not self._has_rechecked():
+            if not state.stale_seconds and not is_last:
+                return self._await_recheck(request)
             # The client's number is higher than any known here, so its settings count as current. Continue from its
             # number.
             counter = wait.after
-        if wait and wait.seconds and not wait.is_over(ready.number, counter) and not is_last:
-            self._wait(asked, scope, wait.seconds)
+        if wait and wait.seconds and not wait.is_over(prepared.number, counter) and not is_last:
+            self._wait(request, scope, wait.seconds)
         else:
-            is_news = wait is None or wait.is_over(ready.number, counter)
-            self._send(ready, held=asked.held if is_news else b"*", asked=asked)
+            is_newer = wait is None or wait.is_over(prepared.number, counter)
+            self._send(prepared, client_etag=request.client_etag if is_newer else b"*", request=request)
         return True
 
-    def _send(self, ready: PreparedResponse, *, held: bytes | None, asked: SettingsRequest) -> None:
+    def _send(self, prepared: PreparedResponse, *, client_etag: bytes | None, request: SettingsRequest) -> None:
         """Send the release, or a 304 response if the client already has it."""
-        is_held = held is not None and (held == ready.etag or is_unchanged(held.decode("latin-1"), ready.etag.decode()))
-        self.desk.counts["not_modified" if is_held else "sent"] += 1
-        lead = self.desk.not_modified if is_held else self.desk.ok
-        rest = ready.unchanged if is_held else ready.head if asked.is_head else ready.whole
-        self._write(lead, rest, keep_alive=asked.keep_alive)
+        is_current = client_etag is not None and (
+            client_etag == prepared.etag or is_unchanged(client_etag.decode("latin-1"), prepared.etag.decode())
+        )
+        self.state.counts["not_modified" if is_current else "sent"] += 1
+        preamble = self.state.not_modified if is_current else self.state.ok
+        rest = prepared.unchanged if is_current else prepared.head if request.is_head else prepared.whole
+        self._write(preamble, rest, keep_alive=request.keep_alive)
 
-    def _refuse(self, asked: SettingsRequest, name: str, detail: str, *, fix: str = "") -> bool:
-        self.desk.counts[REFUSALS[name]] += 1
-        more = {"token-needed": access.CHALLENGE, "not-ready": {"Retry-After": "5"}}.get(name)
-        rest = access.build_error_response(name, asked.path, detail, fix=fix, headers=more)
-        if asked.is_head:
+    def _refuse(self, request: SettingsRequest, name: str, detail: str, *, fix: str = "") -> bool:
+        self.state.counts[REFUSALS[name]] += 1
+        extra_headers = {"token-needed": access.CHALLENGE, "not-ready": {"Retry-After": "5"}}.get(name)
+        rest = access.build_error_response(name, request.path, detail, fix=fix, headers=extra_headers)
+        if request.is_head:
             rest = rest[: rest.index(b"\r\n\r\n") + 4]
-        self._write(STATUS_LINE[access.get_status(name)] + self.desk.lead, rest, keep_alive=asked.keep_alive)
+        self._write(
+            STATUS_LINE[access.get_status(name)] + self.state.common_headers, rest, keep_alive=request.keep_alive
+        )
         return True
 
-    def _doubt(self, asked: SettingsRequest, *, is_known: bool, is_last: bool) -> bool:
+    def _handle_unknown_token(self, request: SettingsRequest, *, is_known: bool, is_last: bool) -> bool:
         """Query the database before refusing an unknown token, since it may be new."""
-        if not is_known and (self.desk.stale_seconds or (is_last and not self._has_asked_anew())):
-            return self._refuse(asked, "not-ready", access.TOKEN_UNCHECKED)
-        if is_last or self.desk.stale_seconds:
-            return self._refuse(asked, "token-needed", access.TOKEN_INVALID)
-        return self._ask_anew(asked)
+        if not is_known and (self.state.stale_seconds or (is_last and not self._has_rechecked())):
+            return self._refuse(request, "not-ready", access.TOKEN_UNCHECKED)
+        if is_last or self.state.stale_seconds:
+            return self._refuse(request, "token-needed", access.TOKEN_INVALID)
+        return self._await_recheck(request)
 
-    def _ask_anew(self, asked: SettingsRequest) -> bool:
+    def _await_recheck(self, request: SettingsRequest) -> bool:
         """Answer after the next query of the database, or after a timeout."""
         self.parked = True
-        self.asked_in_turn = self.desk.recheck(functools.partial(self._resume, asked))
+        self.awaited_turn = self.state.recheck(functools.partial(self._resume, request))
         return True
 
-    def _has_asked_anew(self) -> bool:
-        return 0 < self.asked_in_turn <= self.desk.snapshot.turn
+    def _has_rechecked(self) -> bool:
+        return 0 < self.awaited_turn <= self.state.snapshot.turn
 
-    def _write(self, lead: bytes, rest: bytes, *, keep_alive: bool) -> None:
-        self.transport.write(lead + (b"" if keep_alive else b"Connection: close\r\n") + rest)
-        if not keep_alive or self.is_overtaken:
+    def _write(self, preamble: bytes, rest: bytes, *, keep_alive: bool) -> None:
+        self.transport.write(preamble + (b"" if keep_alive else b"Connection: close\r\n") + rest)
+        if not keep_alive or self.is_pipelined:
             self.transport.close()
 
     # --- waiting and following ----------------------------------------------------------------------------------
 
-    def _wait(self, asked: SettingsRequest, scope: Scope, seconds: int) -> None:
-        resume = functools.partial(self._resume, asked)
-        scope.waiting.setdefault(asked.path, set()).add(resume)
-        self.waits_for = (scope, asked.path, resume)
+    def _wait(self, request: SettingsRequest, scope: Scope, seconds: int) -> None:
+        resume = functools.partial(self._resume, request)
+        scope.waiting.setdefault(request.path, set()).add(resume)
+        self.waits_for = (scope, request.path, resume)
         self.parked = self.loop.call_later(seconds, resume)
 
-    def _resume(self, asked: SettingsRequest) -> None:
+    def _resume(self, request: SettingsRequest) -> None:
         """Answer a pending request, after its condition is met or its time is up."""
         self._stop_waiting()
         if not self.transport.is_closing():
-            self._consider(asked, is_last=True)
+            self._handle(request, is_last=True)
 
     def _stop_waiting(self) -> None:
         if isinstance(self.parked, asyncio.TimerHandle):
@@ -329,42 +347,46 @@ class SettingsProtocol(HttpToolsProtocol):
             if not waiting:
                 scope.waiting.pop(path, None)
 
-    def _follow_from(self, asked: SettingsRequest, grant: Grant, scope: Scope, counter: int) -> bool:
+    def _follow_from(self, request: SettingsRequest, grant: Grant, scope: Scope, counter: int) -> bool:
         """Resume a stream after the last id that the client received. For an unknown id, send all current releases."""
-        if not asked.last_id:
+        if not request.last_id:
             return self._follow(grant, scope, counter, [])
-        seen = int(asked.last_id) if asked.last_id.isdigit() and len(asked.last_id) < 19 else 0
-        if seen > counter and not self._has_asked_anew():
+        last_id = int(request.last_id) if request.last_id.isdigit() and len(request.last_id) < 19 else 0
+        if last_id > counter and not self._has_rechecked():
             # Another front may have newer data, or this one may have had it before a restart.
-            is_hopeless = self.desk.stale_seconds or self.asked_in_turn
-            return self._refuse(asked, "not-ready", access.SERVER_BEHIND) if is_hopeless else self._ask_anew(asked)
+            cannot_recheck = self.state.stale_seconds or self.awaited_turn
+            return (
+                self._refuse(request, "not-ready", access.SERVER_BEHIND)
+                if cannot_recheck
+                else self._await_recheck(request)
+            )
         # A number higher than any issued here dates from before a restored backup.
-        return self._follow(grant, scope, counter, scope.list_newer_than(seen if seen <= counter else 0))
+        return self._follow(grant, scope, counter, scope.list_newer_than(last_id if last_id <= counter else 0))
 
     def _follow(self, grant: Grant, scope: Scope, counter: int, missed: list[PreparedResponse]) -> bool:
         """Send each new release over this connection from now on."""
-        wait = retry(self.desk.spread_s)
-        news = (each.event for each in missed)
-        said = b"".join((self.desk.ok, STREAM_HEAD, b"\r\n", wait, *news, bookmark(counter)))
-        self.transport.set_write_buffer_limits(high=UNREAD + len(said))
+        retry_field = build_retry(self.state.spread_s)
+        missed_events = (prepared.event for prepared in missed)
+        payload = b"".join((self.state.ok, STREAM_HEAD, b"\r\n", retry_field, *missed_events, build_bookmark(counter)))
+        self.transport.set_write_buffer_limits(high=MAX_UNREAD_BYTES + len(payload))
         self.following = grant
         grant.followers.add(self.transport)
-        self.desk.counts["followed"] += 1
-        self.transport.write(said)
+        self.state.counts["followed"] += 1
+        self.transport.write(payload)
         return True
 
-    def _last_id(self) -> bytes | None:
+    def _get_last_event_id(self) -> bytes | None:
         return next((value for name, value in self.headers if name == b"last-event-id"), None)
 
-    def _travel_light(self) -> None:
+    def _free_memory(self) -> None:
         """Free the memory that a follower does not need, because there may be 10,000 of them."""
-        self.parser = self.headers = self.scope = self.again = None  # type: ignore[assignment]
+        self.parser = self.headers = self.scope = self.last_request = None  # type: ignore[assignment]
         self.url = b""
-        self.authorization = self.held = None
+        self.authorization = self.client_etag = None
 
     # --- everything else ----------------------------------------------------------------------------------------
 
-    def _go_usual_way(self) -> None:
+    def _delegate_to_uvicorn(self) -> None:
         url, headers = self.url, self.headers
         if len(url) + sum(len(name) + len(value) for name, value in headers) > MAX_HEAD_LENGTH:
             self.was_answered = True
@@ -378,9 +400,11 @@ class SettingsProtocol(HttpToolsProtocol):
 
     def _refuse_head(self) -> None:
         phrase = HTTPStatus.REQUEST_HEADER_FIELDS_TOO_LARGE.phrase.encode()
-        told = encode_headers({"Content-Type": "text/plain", "Content-Length": str(len(phrase)), "Connection": "close"})
+        headers = encode_headers(
+            {"Content-Type": "text/plain", "Content-Length": str(len(phrase)), "Connection": "close"}
+        )
         if self._is_free():
-            self.transport.write(STATUS_LINE[431] + told + b"\r\n" + phrase)
+            self.transport.write(STATUS_LINE[431] + headers + b"\r\n" + phrase)
         self.transport.close()
 
     def sweep(self) -> None:
@@ -399,6 +423,6 @@ REFUSALS = {
 }
 
 
-def bound(desk: Desk) -> type[SettingsProtocol]:
+def bind_protocol(state: FrontState) -> type[SettingsProtocol]:
     """Return the protocol class bound to this desk."""
-    return type("DeskProtocol", (SettingsProtocol,), {"desk": desk})
+    return type("DeskProtocol", (SettingsProtocol,), {"desk": state})

@@ -13,8 +13,8 @@ from uvicorn._types import ASGIReceiveCallable, ASGISendCallable, HTTPScope
 
 from api.problems import MEDIA_TYPE, build_body
 from server.front import numbers
-from server.front.shared_state import Desk
-from server.front.web_processes import Webs
+from server.front.shared_state import FrontState
+from server.front.web_processes import WebProcesses
 
 log = logging.getLogger(__name__)
 
@@ -37,117 +37,124 @@ HOP_BY_HOP = frozenset(
 TIMEOUTS = {"connect": 5.0, "read": 300.0, "write": 60.0, "pool": 60.0}
 WAIT_FOR_WEB_S = 3.5
 Headers = list[tuple[bytes, bytes]]
-AWAY = "The console is restarting. Live settings are still served."
-SLOW = "The request took too long."
-MALFORMED = "The request's headers are invalid."
+RESTARTING_MESSAGE = "The console is restarting. Live settings are still served."
+TIMEOUT_MESSAGE = "The request took too long."
+MALFORMED_MESSAGE = "The request's headers are invalid."
 
 
-class PassedOn:
+class ReverseProxy:
     """The ASGI application that passes on requests."""
 
-    def __init__(self, desk: Desk, socket: str) -> None:
-        self.desk = desk
-        self.webs = Webs(Path(socket))
+    def __init__(self, state: FrontState, socket: str) -> None:
+        self.state = state
+        self.processes = WebProcesses(Path(socket))
 
     async def __call__(self, scope: Any, receive: ASGIReceiveCallable, send: ASGISendCallable) -> None:
         if scope["type"] != "http":
             raise NotImplementedError(scope["type"])
         if scope["path"] == "/healthz/settings":
-            await _answer(send, *self._health())
+            await _respond(send, *self._check_health())
             return
         try:
-            if not await self._is_answered(scope, receive, send):
+            if not await self._try_forward(scope, receive, send):
                 log.warning("no web process can be reached")
-                await _answer(send, 503, *_away(scope["path"]), (b"retry-after", b"2"))
-        except httpcore.PoolTimeout as problem:
-            log.warning("the web process is busy: %s", problem)
-            await _answer(send, 503, *_away(scope["path"]), (b"retry-after", b"2"))
-        except (httpcore.RemoteProtocolError, httpcore.ReadError) as problem:
-            log.warning("the web process ended an answer: %s", problem)
-            await _answer(send, 502, *_away(scope["path"]))
-        except (httpcore.ReadTimeout, httpcore.WriteTimeout) as problem:
-            log.warning("the web process did not answer in time: %r", problem)
-            await _answer(send, 504, *_problem(scope["path"], "not-ready", SLOW, status=504))
+                await _respond(send, 503, *_build_unavailable_body(scope["path"]), (b"retry-after", b"2"))
+        except httpcore.PoolTimeout as error:
+            log.warning("the web process is busy: %s", error)
+            await _respond(send, 503, *_build_unavailable_body(scope["path"]), (b"retry-after", b"2"))
+        except (httpcore.RemoteProtocolError, httpcore.ReadError) as error:
+            log.warning("the web process ended an answer: %s", error)
+            await _respond(send, 502, *_build_unavailable_body(scope["path"]))
+        except (httpcore.ReadTimeout, httpcore.WriteTimeout) as error:
+            log.warning("the web process did not answer in time: %r", error)
+            await _respond(send, 504, *_build_problem_body(scope["path"], "not-ready", TIMEOUT_MESSAGE, status=504))
         except httpcore.LocalProtocolError:
             # The error is not logged, because it can quote a header with a token.
-            await _answer(send, 400, *_problem(scope["path"], "malformed", MALFORMED))
+            await _respond(send, 400, *_build_problem_body(scope["path"], "malformed", MALFORMED_MESSAGE))
 
-    async def _is_answered(self, scope: HTTPScope, receive: ASGIReceiveCallable, send: ASGISendCallable) -> bool:
+    async def _try_forward(self, scope: HTTPScope, receive: ASGIReceiveCallable, send: ASGISendCallable) -> bool:
         """Try the web processes in turn. If none is available, retry for a while, since one may be starting."""
         deadline = time.monotonic() + WAIT_FOR_WEB_S
         while True:
-            webs = await self.webs.in_turn()
-            for web in webs:
-                has_begun = False
+            processes = await self.processes.list_round_robin()
+            for process in processes:
+                has_started = False
                 try:
-                    async with web.stream(
+                    async with process.stream(
                         scope["method"],
-                        httpcore.URL(scheme=b"http", host=b"web", port=None, target=_target(scope)),
-                        headers=_passed_on(scope),
-                        content=_body(receive) if _has_body(scope) else None,
+                        httpcore.URL(scheme=b"http", host=b"web", port=None, target=_get_target(scope)),
+                        headers=_build_forwarded_headers(scope),
+                        content=_read_body(receive) if _has_body(scope) else None,
                         extensions={"timeout": TIMEOUTS},
-                    ) as answer:
-                        has_begun = True
-                        await self._hand_back(scope, answer, send)
+                    ) as response:
+                        has_started = True
+                        await self._relay_response(scope, response, send)
                         return True
                 except (httpcore.ConnectError, httpcore.ConnectTimeout):
                     # Nothing was sent yet, so the next process can be tried.
                     continue
-                except (httpcore.ReadTimeout, httpcore.WriteTimeout) as problem:
-                    if has_begun:
-                        raise ConnectionAbortedError("the web process stalled in the middle of an answer") from problem
+                except (httpcore.ReadTimeout, httpcore.WriteTimeout) as error:
+                    if has_started:
+                        raise ConnectionAbortedError("the web process stalled in the middle of an answer") from error
                     raise
-                except (httpcore.RemoteProtocolError, httpcore.ReadError) as problem:
-                    if has_begun:
-                        raise ConnectionAbortedError("the web process ended in the middle of an answer") from problem
+                except (httpcore.RemoteProtocolError, httpcore.ReadError) as error:
+                    if has_started:
+                        raise ConnectionAbortedError("the web process ended in the middle of an answer") from error
                     # The process has ended. Requests that only read are sent to the next one.
-                    if scope["method"] not in ("GET", "HEAD") or web is webs[-1]:
+                    if scope["method"] not in ("GET", "HEAD") or process is processes[-1]:
                         raise
             if time.monotonic() > deadline:
                 return False
             await asyncio.sleep(0.1)
 
-    async def _hand_back(self, scope: HTTPScope, answer: httpcore.Response, send: ASGISendCallable) -> None:
-        headers = _end_to_end(answer.headers)
-        more = b""
-        if scope["path"] == "/metrics" and answer.status == 200 and scope["method"] == "GET":
-            more = numbers.text(self.desk)
+    async def _relay_response(self, scope: HTTPScope, response: httpcore.Response, send: ASGISendCallable) -> None:
+        headers = _drop_hop_by_hop(response.headers)
+        extra_body = b""
+        if scope["path"] == "/metrics" and response.status == 200 and scope["method"] == "GET":
+            extra_body = numbers.render(self.state)
             headers = [(name, value) for name, value in headers if name.lower() != b"content-length"]
-        await send({"type": "http.response.start", "status": answer.status, "headers": headers})
-        async for part in answer.aiter_stream():
+        await send({"type": "http.response.start", "status": response.status, "headers": headers})
+        async for part in response.aiter_stream():
             await send({"type": "http.response.body", "body": part, "more_body": True})
-        await send({"type": "http.response.body", "body": more, "more_body": False})
+        await send({"type": "http.response.body", "body": extra_body, "more_body": False})
 
-    def _health(self) -> tuple[int, bytes, bytes]:
+    def _check_health(self) -> tuple[int, bytes, bytes]:
         """Report whether this process can serve settings, whatever the state of other services."""
-        state = {"status": "serving" if self.desk.snapshot.is_loaded else "empty", "stale": self.desk.stale_seconds}
-        return 200 if self.desk.snapshot.is_loaded else 503, json.dumps(state).encode(), b"application/json"
+        state = {"status": "serving" if self.state.snapshot.is_loaded else "empty", "stale": self.state.stale_seconds}
+        return 200 if self.state.snapshot.is_loaded else 503, json.dumps(state).encode(), b"application/json"
 
     async def aclose(self) -> None:
-        await self.webs.aclose()
+        await self.processes.aclose()
 
 
-def _target(scope: HTTPScope) -> bytes:
+def _get_target(scope: HTTPScope) -> bytes:
     """Return the address exactly as it was sent, without decoding."""
     query = scope["query_string"]
     return scope["raw_path"] + (b"?" + query if query else b"")
 
 
-def _passed_on(scope: HTTPScope) -> Headers:
+def _build_forwarded_headers(scope: HTTPScope) -> Headers:
     client = scope["client"]
     # Headers with an underscore are dropped, because the web process could not tell them from those with a hyphen.
-    kept = [(n, v.rstrip(b" \t")) for n, v in _end_to_end(scope["headers"]) if n.lower() != PEER and b"_" not in n]
+    headers = [
+        (name, value.rstrip(b" \t"))
+        for name, value in _drop_hop_by_hop(scope["headers"])
+        if name.lower() != PEER and b"_" not in name
+    ]
     if _is_chunked(scope):
-        kept.append((b"transfer-encoding", b"chunked"))
-    return [*kept, (PEER, client[0].encode() if client else b"")]
+        headers.append((b"transfer-encoding", b"chunked"))
+    return [*headers, (PEER, client[0].encode() if client else b"")]
 
 
-def _end_to_end(headers: Iterable[tuple[bytes, bytes]]) -> Headers:
-    listed = list(headers)
-    named = {
-        word.strip().lower() for name, value in listed if name.lower() == b"connection" for word in value.split(b",")
+def _drop_hop_by_hop(headers: Iterable[tuple[bytes, bytes]]) -> Headers:
+    all_headers = list(headers)
+    connection_options = {
+        word.strip().lower()
+        for name, value in all_headers
+        if name.lower() == b"connection"
+        for word in value.split(b",")
     }
-    return [(name, value) for name, value in listed if name.lower() not in HOP_BY_HOP | named]
+    return [(name, value) for name, value in all_headers if name.lower() not in HOP_BY_HOP | connection_options]
 
 
 def _is_chunked(scope: HTTPScope) -> bool:
@@ -158,28 +165,39 @@ def _has_body(scope: HTTPScope) -> bool:
     return _is_chunked(scope) or any(name == b"content-length" and value != b"0" for name, value in scope["headers"])
 
 
-async def _body(receive: ASGIReceiveCallable) -> AsyncIterator[bytes]:
-    more = True
-    while more:
+async def _read_body(receive: ASGIReceiveCallable) -> AsyncIterator[bytes]:
+    has_more = True
+    while has_more:
         message = await receive()
         if message["type"] != "http.request":
             raise httpcore.WriteError("the client went away")
-        more = message.get("more_body", False)
+        has_more = message.get("more_body", False)
         if body := message.get("body", b""):
             yield body
 
 
-def _away(path: str) -> tuple[bytes, bytes]:
-    return _problem(path, "not-ready", AWAY if path.startswith("/api/") else f"{AWAY} Try again in a moment.")
+def _build_unavailable_body(path: str) -> tuple[bytes, bytes]:
+    return _build_problem_body(
+        path,
+        "not-ready",
+        RESTARTING_MESSAGE if path.startswith("/api/") else f"{RESTARTING_MESSAGE} Try again in a moment.",
+    )
 
 
-def _problem(path: str, name: str, detail: str, *, status: int | None = None) -> tuple[bytes, bytes]:
+def _build_problem_body(path: str, name: str, detail: str, *, status: int | None = None) -> tuple[bytes, bytes]:
     if path.startswith("/api/"):
         return build_body(name, path, detail, status=status), MEDIA_TYPE.encode()
     return f"{detail}\n".encode(), b"text/plain; charset=utf-8"
 
 
-async def _answer(send: ASGISendCallable, status: int, body: bytes, kind: bytes, *more: tuple[bytes, bytes]) -> None:
-    headers = [(b"content-type", kind), (b"content-length", b"%d" % len(body)), (b"cache-control", b"no-store"), *more]
+async def _respond(
+    send: ASGISendCallable, status: int, body: bytes, content_type: bytes, *extra_headers: tuple[bytes, bytes]
+) -> None:
+    headers = [
+        (b"content-type", content_type),
+        (b"content-length", b"%d" % len(body)),
+        (b"cache-control", b"no-store"),
+        *extra_headers,
+    ]
     await send({"type": "http.response.start", "status": status, "headers": headers})
     await send({"type": "http.response.body", "body": body, "more_body": False})

@@ -16,87 +16,87 @@ STARTS_WITHIN_S = 600.0
 """The minimum age, in seconds, of an unresponsive socket from another host before it is considered dead."""
 
 
-class Web:
+class WebProcess:
     """One web process, and the number of its active responses."""
 
     def __init__(self, path: Path) -> None:
         # Web processes close connections after 30 idle seconds. The pool drops them earlier, so that it never uses a
         # closing one.
         self.pool = httpcore.AsyncConnectionPool(uds=str(path), max_connections=200, keepalive_expiry=15)
-        self.under_way = 0
+        self.active_responses = 0
         self.is_leaving = False
 
     @contextlib.asynccontextmanager
-    async def stream(self, *request: Any, **more: Any) -> AsyncIterator[httpcore.Response]:
-        self.under_way += 1
+    async def stream(self, *request: Any, **kwargs: Any) -> AsyncIterator[httpcore.Response]:
+        self.active_responses += 1
         try:
-            async with self.pool.stream(*request, **more) as answer:
-                yield answer
+            async with self.pool.stream(*request, **kwargs) as response:
+                yield response
         finally:
-            self.under_way -= 1
+            self.active_responses -= 1
             if self.is_leaving:
                 await self.leave()
 
     async def leave(self) -> None:
         """Stop sending requests, and close the connections after the active responses."""
         self.is_leaving = True
-        if not self.under_way:
+        if not self.active_responses:
             await self.pool.aclose()
 
 
-class Webs:
+class WebProcesses:
     """The web processes that accept requests. A stopping process first removes its socket, and then finishes its
     requests.
     """
 
     def __init__(self, base: Path) -> None:
         self.base = base
-        self.known: dict[Path, Web] = {}
+        self.known: dict[Path, WebProcess] = {}
         self.turn = itertools.count()
 
-    async def in_turn(self) -> list[Web]:
+    async def list_round_robin(self) -> list[WebProcess]:
         """Return all web processes, starting with a different one for each request."""
-        found = sockets(self.base)
+        paths = list_sockets(self.base)
         # Other requests use the list during every `await`, so it is changed before the first one.
-        gone = [self.known.pop(each) for each in self.known.keys() - set(found)]
-        for new in set(found) - self.known.keys():
-            self.known[new] = Web(new)
-        webs = [self.known[each] for each in found]
-        for web in gone:
-            await web.leave()
-        first = next(self.turn) % len(webs) if webs else 0
-        return webs[first:] + webs[:first]
+        removed = [self.known.pop(path) for path in self.known.keys() - set(paths)]
+        for path in set(paths) - self.known.keys():
+            self.known[path] = WebProcess(path)
+        processes = [self.known[path] for path in paths]
+        for process in removed:
+            await process.leave()
+        first = next(self.turn) % len(processes) if processes else 0
+        return processes[first:] + processes[:first]
 
     async def aclose(self) -> None:
-        for web in list(self.known.values()):
-            await web.pool.aclose()
+        for process in list(self.known.values()):
+            await process.pool.aclose()
 
 
-def sockets(base: Path) -> list[Path]:
+def list_sockets(base: Path) -> list[Path]:
     """Return the sockets of the web processes that accept requests."""
     return sorted(base.parent.glob(f"{base.stem}*{base.suffix}"))
 
 
-def own_socket(base: Path, process: int) -> Path:
+def get_process_socket(base: Path, process: int) -> Path:
     """Return the socket of one process. The name includes the host, because containers with a shared folder reuse
     process ids.
     """
-    return base.with_name(f"{base.stem}-{_host()}-{process}{base.suffix}")
+    return base.with_name(f"{base.stem}-{_hash_host()}-{process}{base.suffix}")
 
 
-def of_this_host(base: Path) -> list[Path]:
-    return sorted(base.parent.glob(f"{base.stem}-{_host()}-*{base.suffix}"))
+def list_local_sockets(base: Path) -> list[Path]:
+    return sorted(base.parent.glob(f"{base.stem}-{_hash_host()}-*{base.suffix}"))
 
 
 def remove_dead(base: Path) -> None:
     """Remove the sockets of killed processes. A starting process has a socket before it responds on it."""
-    ours = of_this_host(base)
-    for each in sockets(base):
-        if _is_gone(each) if each in ours else _is_silent(each):
-            each.unlink(missing_ok=True)
+    local_sockets = list_local_sockets(base)
+    for path in list_sockets(base):
+        if _has_process_ended(path) if path in local_sockets else _is_silent(path):
+            path.unlink(missing_ok=True)
 
 
-def _is_gone(path: Path) -> bool:
+def _has_process_ended(path: Path) -> bool:
     """Whether the process in the socket's name has ended, or had the same id as this process."""
     process = int(path.stem.rpartition("-")[2])
     try:
@@ -110,19 +110,19 @@ def _is_gone(path: Path) -> bool:
 
 def _is_silent(path: Path) -> bool:
     try:
-        return time.time() - path.stat().st_mtime > STARTS_WITHIN_S and not _answers(path)
+        return time.time() - path.stat().st_mtime > STARTS_WITHIN_S and not _accepts_connections(path)
     except FileNotFoundError:
         return False
 
 
-def _answers(path: Path) -> bool:
-    with socket.socket(socket.AF_UNIX) as trial:
+def _accepts_connections(path: Path) -> bool:
+    with socket.socket(socket.AF_UNIX) as probe:
         try:
-            trial.connect(str(path))
+            probe.connect(str(path))
         except (ConnectionRefusedError, FileNotFoundError):
             return False
     return True
 
 
-def _host() -> str:
+def _hash_host() -> str:
     return hashlib.sha256(socket.gethostname().encode()).hexdigest()[:8]

@@ -8,14 +8,14 @@ import pytest
 
 from bench.live import __main__ as bench
 from bench.live import followers
-from bench.live.followers import Told
-from bench.live.reads import KINDS, Place, ratio
+from bench.live.followers import FanOut
+from bench.live.reads import KINDS, Target, compute_ratio
 
 
 def test_a_ratio_is_of_the_same_round() -> None:
-    one = Place("front", 1, "", {"200": [10, 40, 90]})
-    other = Place("nginx", 2, "", {"200": [10, 20, 30]})
-    assert ratio(one, other, "200") == 2
+    one = Target("front", 1, "", {"200": [10, 40, 90]})
+    other = Target("nginx", 2, "", {"200": [10, 20, 30]})
+    assert compute_ratio(one, other, "200") == 2
 
 
 @pytest.mark.parametrize(
@@ -28,13 +28,13 @@ def test_a_ratio_is_of_the_same_round() -> None:
     ],
 )
 def test_a_target_that_is_missed_is_said_to_be(found: float, target: float, sense: str, said: str) -> None:
-    assert bench.verdict(found, target, sense) == said
+    assert bench.format_verdict(found, target, sense) == said
 
 
 def test_the_report_has_a_row_for_each_measurement() -> None:
     same = {kind: [300.0] for kind in KINDS}
-    places = [Place(name, 1, "", same, same) for name in ("front", "nginx", "DRF")]
-    told = [Told(1_000, [2.0], [1.0], 5.0)]
+    places = [Target(name, 1, "", same, same) for name in ("front", "nginx", "DRF")]
+    told = [FanOut(1_000, [2.0], [1.0], 5.0)]
     rows = [
         each for each in bench.report(places, told, Namespace(rounds=1, seconds=1), (0, 0)) if each.startswith("| ")
     ]
@@ -42,7 +42,7 @@ def test_the_report_has_a_row_for_each_measurement() -> None:
     assert rows[-1] == "| 1,000 | 2.0 | 1.0 | 2.00 | at most 1.3: missed by 54% | 5.0 | at most 8: met |"
 
 
-@pytest.mark.skipif(bool(followers.missing()), reason="gcc and taskset: apt install gcc util-linux")
+@pytest.mark.skipif(bool(followers.list_missing_tools()), reason="gcc and taskset: apt install gcc util-linux")
 def test_followers_are_counted_to_the_last(tmp_path: Path) -> None:
     assert shutil.which("gcc")
     followers.build(tmp_path)

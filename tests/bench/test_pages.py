@@ -19,21 +19,21 @@ def few(db: None) -> None:
     """Some of two hundred integrations: those whose pages are opened, and enough others to fill a page of the list."""
     for name in GROUPS:
         landscape.group_of(name)
-    load.write(load.make_place(200), [*range(1, 60), visits.WHOLE])
+    load.write(load.make_catalog(200), [*range(1, 60), visits.FULL])
     load.add_large()
 
 
 def test_what_is_made_up_is_valid_and_always_the_same() -> None:
     for number in range(1, 100):
-        made = records.design(number, systems=20, teams=10)
-        assert made == records.design(number, systems=20, teams=10)
+        made = records.make_design(number, systems=20, teams=10)
+        assert made == records.make_design(number, systems=20, teams=10)
         documents.parse(made.document)
-        documents.parse(records.amended(made.document))
-        assert made.is_whole == (number % records.ONE_IN == 0)
+        documents.parse(records.amend(made.document))
+        assert made.is_full == (number % records.ONE_IN == 0)
 
 
 def test_rows_are_such_as_the_services_write(few: None) -> None:
-    whole = Integration.objects.select_related("current", "in_force").get(pk=visits.WHOLE)
+    whole = Integration.objects.select_related("current", "in_force").get(pk=visits.FULL)
     assert whole.current is not None
     assert whole.in_force == whole.current
     assert whole.current.content_hash == documents.hash_content(whole.current.record)
@@ -50,14 +50,14 @@ def test_indexes_are_there_again_afterwards(as_owner: None) -> None:
             return {name for name, _ in cursor.fetchall()}
 
     before = named()
-    with tables.indexes_later():
+    with tables.defer_indexes():
         assert named() == set()
     assert named() == before
     assert "search_entry_by_words" in before
 
 
 def test_every_page_that_is_measured_opens(few: None) -> None:
-    costs = measure.measure(visits.all_visits(), {60: connections["default"]}, rounds=2, say=lambda told: None)
+    costs = measure.measure(visits.list_visits(), {60: connections["default"]}, rounds=2, report=lambda told: None)
     assert {name: len(by_size[60].times_ms) for name, by_size in costs.items()} == dict.fromkeys(costs, 1)
     assert costs.pop(bare.NAME)[60].queries == {1}
     assert min(min(by_size[60].queries) for by_size in costs.values()) > 1
@@ -68,15 +68,15 @@ def costs(*measured: tuple[int, float, int]) -> measure.Costs:
 
 
 def test_a_page_that_asks_more_where_there_is_more_is_told() -> None:
-    [same] = report.lines(costs((1_000, 10.0, 8), (10_000, 11.0, 8), (100_000, 30.0, 8)))
-    assert (same.asks_more, same.grew) == (False, 3)
-    [more] = report.lines(costs((1_000, 10.0, 8), (10_000, 11.0, 9)))
-    assert (more.asks_more, more.grew) == (True, 1)
+    [same] = report.build_lines(costs((1_000, 10.0, 8), (10_000, 11.0, 8), (100_000, 30.0, 8)))
+    assert (same.has_more_queries, same.growth) == (False, 3)
+    [more] = report.build_lines(costs((1_000, 10.0, 8), (10_000, 11.0, 9)))
+    assert (more.has_more_queries, more.growth) == (True, 1)
 
 
 def test_the_table_has_a_column_for_each_size_and_each_step() -> None:
-    found = report.lines(costs((1_000, 10.0, 8), (10_000, 11.0, 8), (100_000, 30.0, 9)))
-    head, _, line = report.table(found)
+    found = report.build_lines(costs((1_000, 10.0, 8), (10_000, 11.0, 8), (100_000, 30.0, 9)))
+    head, _, line = report.format_table(found)
     assert [each.strip() for each in head.split("|")[1:-1]] == [
         "page", "queries", "1,000", "10,000", "100,000", "×10", "×10", "× bare"
     ]  # fmt: skip

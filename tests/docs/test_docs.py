@@ -38,7 +38,7 @@ def test_reference_of_record_fields_is_current() -> None:
 
 
 def test_every_setting_is_in_the_reference_and_in_compose() -> None:
-    for file, text in references.settings_files().items():
+    for file, text in references.build_settings_files().items():
         assert (PROJECT / file).read_text(encoding="utf-8") == text, "run python -m server.references"
 
 

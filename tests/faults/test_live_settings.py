@@ -23,7 +23,7 @@ import pytest
 
 from server.embedded import Postgres, Valkey
 from server.places import PROJECT
-from server.processes import Process, free_port, spawn
+from server.processes import Process, find_free_port, spawn
 from tests.faults import migrated
 from tests.server.front.conftest import Reader, get, until
 
@@ -47,7 +47,7 @@ class Stand:
         for each in folder.parents:
             if each.name.startswith("pytest-"):
                 each.chmod(0o711)
-        self.folder, self.port = folder, free_port()
+        self.folder, self.port = folder, find_free_port()
         self.postgres = Postgres(folder / "postgres", folder / "run", folder / "postgres.log", options=OPTIONS)
         self.valkey = Valkey(folder / "valkey", folder / "run", folder / "valkey.log", options=("--appendonly", "no"))
         self.front: Process | None = None
@@ -76,7 +76,7 @@ class Stand:
     def start_front(self) -> None:
         log = self.folder / "front.log"
         command = [sys.executable, "-m", "server.front"]
-        self.front = spawn(command, log=log, dies_by=signal.SIGTERM, env=self.environment, cwd=PROJECT)
+        self.front = spawn(command, log=log, exit_signal=signal.SIGTERM, env=self.environment, cwd=PROJECT)
         assert until(self.answers, seconds=20), log.read_text()
 
     def tell(self, line: str) -> Any:

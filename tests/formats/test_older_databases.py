@@ -18,7 +18,7 @@ import pytest
 from django.conf import settings
 from psycopg import sql
 
-from server.embedded import postgres_bin
+from server.embedded import find_postgres_bin
 from server.places import PROJECT
 from tests.support import template_database
 
@@ -67,7 +67,7 @@ def restored(request):
         server.execute(sql.SQL("CREATE DATABASE {}").format(sql.Identifier(name)))
         try:
             command = [
-                str(postgres_bin() / "psql"),
+                str(find_postgres_bin() / "psql"),
                 "-q",
                 "-v",
                 "ON_ERROR_STOP=1",
@@ -129,7 +129,7 @@ def test_open_review_of_an_older_version_can_be_finished_and_its_dead_letter_rea
 
 def schema(database_url):
     """Return the schema of a database by line, without type casts, which PostgreSQL writes in several ways."""
-    command = [str(postgres_bin() / "pg_dump"), "--schema-only", "--no-owner", "--no-privileges", database_url]
+    command = [str(find_postgres_bin() / "pg_dump"), "--schema-only", "--no-owner", "--no-privileges", database_url]
     dump = subprocess.run(command, capture_output=True, text=True, check=True).stdout
     lines = (re.sub(r"::[a-z]+( varying)?(\[\])?|[()]", "", line) for line in dump.splitlines())
     return sorted(line.rstrip(",") for line in lines if not line.startswith(("--", "\\")))

@@ -19,7 +19,7 @@ from pathlib import Path
 import pytest
 
 from server.places import PROJECT
-from server.processes import Process, dying_with_parent, kill_group
+from server.processes import Process, kill_group, wrap_to_exit_with_parent
 from tests.programs import skip_without
 from tests.registry.dead_letters.brokers.servers import RABBITMQ
 
@@ -234,7 +234,7 @@ class Copy:
     def launch(self) -> Process:
         left_out = ("PYTEST_", "PYTHONDONTWRITEBYTECODE")
         return subprocess.Popen(
-            dying_with_parent([sys.executable, "-m", "tests.planted.nested"], signal.SIGTERM),
+            wrap_to_exit_with_parent([sys.executable, "-m", "tests.planted.nested"], signal.SIGTERM),
             cwd=self.folder,
             env={name: value for name, value in os.environ.items() if not name.startswith(left_out)},
             stdin=subprocess.PIPE,

@@ -24,7 +24,7 @@ from registry.models import Environment, Integration, Person, Release, Revision,
 from registry.services.accounts import tokens
 from registry.services.authoring import integrations, revisions
 from registry.services.review import submitting
-from server.processes import dying_with_parent, stop_all
+from server.processes import stop_all, wrap_to_exit_with_parent
 from tests import landscape
 from tests.database import database_url, empty
 
@@ -137,7 +137,7 @@ def registry_url(agreed: Change, tmp_path_factory: pytest.TempPathFactory) -> It
     with (folder / "registry.log").open("wb") as log:
         processes = [
             subprocess.Popen(
-                dying_with_parent([sys.executable, "-m", module], signal.SIGTERM),
+                wrap_to_exit_with_parent([sys.executable, "-m", module], signal.SIGTERM),
                 env=environment,
                 stdout=log,
                 stderr=log,

@@ -9,7 +9,7 @@ from sdk_contract.cases import CASES, Bench, Case
 from sdk_contract.provider import Provider, Reply
 from sdk_contract.registry import TOKEN, Registry
 
-from server.demo_clients.runtimes import SMALL_JVM, java_classpath
+from server.demo_clients.runtimes import SMALL_JVM, build_java_classpath
 from tests.sdk.languages import examples, output, problems, require_java, select_cases
 
 pytestmark = pytest.mark.long
@@ -47,7 +47,7 @@ public class Example {
 @pytest.fixture(scope="module")
 def java() -> list[str]:
     require_java()
-    return ["java", *SMALL_JVM, "-cp", java_classpath("spring-boot-starter")]
+    return ["java", *SMALL_JVM, "-cp", build_java_classpath("spring-boot-starter")]
 
 
 def jdbc_url() -> str:

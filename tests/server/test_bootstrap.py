@@ -14,7 +14,7 @@ THE_SYSTEMS = f"python3.{sys.version_info.minor}"
 @pytest.fixture
 def system(monkeypatch, tmp_path):
     """The folder in which the system's Python is searched for."""
-    monkeypatch.setattr(bootstrap, "SYSTEM", tmp_path)
+    monkeypatch.setattr(bootstrap, "SYSTEM_BIN", tmp_path)
     return tmp_path
 
 
@@ -29,7 +29,7 @@ def test_the_systems_python_goes_before_one_compiled_without_optimisation(
     monkeypatch.setattr(sysconfig, "get_config_var", lambda name: compiled_with)
     if is_there:
         (system / THE_SYSTEMS).touch()
-    assert bootstrap.quickest_python() == (str(system / THE_SYSTEMS) if is_taken else sys.executable)
+    assert bootstrap.find_fastest_python() == (str(system / THE_SYSTEMS) if is_taken else sys.executable)
 
 
 def test_an_environment_whose_python_was_removed_is_created_again(tmp_path):

@@ -11,7 +11,7 @@ import httpx
 import pytest
 from sdk_contract.registry import TOKEN, Registry
 
-from server.demo_clients.provider import WAYS
+from server.demo_clients.provider import MODES
 from server.places import PROJECT
 
 
@@ -97,7 +97,7 @@ def test_each_way_to_fail_is_told_on_the_page(registry: Registry, port: int) -> 
         line_with(process, "ready")
         with httpx.Client(base_url=f"http://127.0.0.1:{port}") as client:
             page = client.get("/").text
-            assert all(f'value="{way}"' in page for way in WAYS)
+            assert all(f'value="{way}"' in page for way in MODES)
             assert client.post("/behave", data={"as": "explode"}).status_code == 400
             for way, status in (("503", 503), ("429", 429), ("well", 201)):
                 assert client.post("/behave", data={"as": way}).headers["Location"] == "/"

@@ -9,14 +9,14 @@ from kombu.connection import Connection
 from server.environment import (
     BadEnvironment,
     RedisAddress,
-    database,
     env,
-    flag,
-    kept_secret,
-    mail,
-    number,
-    redis_address,
-    words,
+    env_flag,
+    env_int,
+    env_list,
+    load_or_create_secret,
+    parse_database_url,
+    parse_mail_url,
+    parse_redis_url,
 )
 
 
@@ -43,24 +43,24 @@ def test_a_file_that_cannot_be_read_is_named(monkeypatch: pytest.MonkeyPatch) ->
 @pytest.mark.parametrize(("text", "meaning"), [("1", True), ("Yes", True), ("off", False), ("", False)])
 def test_flags_are_read_in_plain_words(monkeypatch: pytest.MonkeyPatch, text: str, meaning: bool) -> None:
     monkeypatch.setenv("THING", text)
-    assert flag("THING", default=not meaning) is meaning
+    assert env_flag("THING", default=not meaning) is meaning
 
 
 def test_a_flag_that_is_neither_is_refused(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("THING", "maybe")
     with pytest.raises(BadEnvironment, match="THING is 'maybe'; write 1 or 0"):
-        flag("THING", default=True)
+        env_flag("THING", default=True)
 
 
 def test_a_number_that_is_none_is_refused(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("PORT", "eighty")
     with pytest.raises(BadEnvironment, match="PORT is 'eighty'; write a whole number"):
-        number("PORT", default=8000)
+        env_int("PORT", default=8000)
 
 
 def test_words_are_split_at_commas(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("THING", "a.example, b.example,,")
-    assert words("THING") == ["a.example", "b.example"]
+    assert env_list("THING") == ["a.example", "b.example"]
 
 
 @pytest.mark.parametrize(
@@ -76,7 +76,7 @@ def test_words_are_split_at_commas(monkeypatch: pytest.MonkeyPatch) -> None:
     ],
 )
 def test_a_database_is_named_by_one_url(url: str, expected: tuple[object, ...]) -> None:
-    read = database(url)
+    read = parse_database_url(url)
     assert tuple(read[key] for key in ("NAME", "USER", "PASSWORD", "HOST", "PORT", "OPTIONS")) == expected
 
 
@@ -86,7 +86,7 @@ def test_a_database_is_named_by_one_url(url: str, expected: tuple[object, ...]) 
 )
 def test_a_database_url_that_names_none_is_refused_without_showing_it(url: str) -> None:
     with pytest.raises(BadEnvironment, match="DATABASE_URL") as refused:
-        database(url)
+        parse_database_url(url)
     assert "hunter2" not in str(refused.value)
 
 
@@ -103,30 +103,30 @@ def test_a_database_url_that_names_none_is_refused_without_showing_it(url: str) 
     ],
 )
 def test_a_cache_is_spelled_for_each_client(url: str, client: str, celery: str) -> None:
-    assert redis_address(url) == RedisAddress(client=client, celery=celery)
+    assert parse_redis_url(url) == RedisAddress(client=client, celery=celery)
 
 
 def test_celery_checks_the_certificate_of_an_encrypted_cache() -> None:
     """By default, Celery would accept any certificate."""
-    with Connection(redis_address("rediss://cache.example:6379/2").celery) as celery:
+    with Connection(parse_redis_url("rediss://cache.example:6379/2").celery) as celery:
         assert celery.ssl["ssl_cert_reqs"] == ssl.CERT_REQUIRED
 
 
 @pytest.mark.parametrize("url", ["", "valkey", "unix://", "redis://", "redis://host:no/0"])
 def test_a_cache_url_that_names_none_is_refused(url: str) -> None:
     with pytest.raises(BadEnvironment, match="REDIS_URL"):
-        redis_address(url)
+        parse_redis_url(url)
 
 
 def test_letters_go_where_one_url_says() -> None:
-    assert mail("smtp://ann:hunter2@mail.example")["EMAIL_PORT"] == 587
-    assert mail("smtps://mail.example")["EMAIL_USE_SSL"] is True
+    assert parse_mail_url("smtp://ann:hunter2@mail.example")["EMAIL_PORT"] == 587
+    assert parse_mail_url("smtps://mail.example")["EMAIL_USE_SSL"] is True
     with pytest.raises(BadEnvironment, match="EMAIL_URL must look like"):
-        mail("mail.example")
+        parse_mail_url("mail.example")
 
 
 def test_a_kept_secret_is_made_once_and_read_by_its_owner_only(tmp_path: Path) -> None:
-    made = kept_secret(tmp_path / "key")
+    made = load_or_create_secret(tmp_path / "key")
 
-    assert (len(bytes.fromhex(made)), kept_secret(tmp_path / "key")) == (32, made)
+    assert (len(bytes.fromhex(made)), load_or_create_secret(tmp_path / "key")) == (32, made)
     assert [(path.name, path.stat().st_mode & 0o777) for path in tmp_path.iterdir()] == [("key", 0o600)]

@@ -9,7 +9,7 @@ from django.test import RequestFactory
 from pytest_django.fixtures import Settings
 
 from registry import origin
-from server.middleware import STRICT_POLICY, RequestLine, SecurityHeaders
+from server.middleware import STRICT_POLICY, RequestLogMiddleware, SecurityHeadersMiddleware
 
 
 def answer(request: HttpRequest) -> HttpResponse:
@@ -24,19 +24,19 @@ def requests() -> Iterator[RequestFactory]:
 
 
 def test_a_sane_request_id_is_taken_and_echoed(requests: RequestFactory) -> None:
-    response = RequestLine(answer)(requests.get("/", headers={"X-Request-ID": "order-42/a"}))
+    response = RequestLogMiddleware(answer)(requests.get("/", headers={"X-Request-ID": "order-42/a"}))
     assert (response["X-Request-ID"], response.content) == ("order-42/a", b"127.0.0.1 order-42/a")  # type: ignore[attr-defined]
 
 
 @pytest.mark.parametrize("given", ["", "a b", "x" * 129, "-dash", "é", "a\tb", '{"a":1}'])
 def test_an_id_that_could_spoil_a_log_is_replaced(requests: RequestFactory, given: str) -> None:
-    response = RequestLine(answer)(requests.get("/", headers={"X-Request-ID": given}))
+    response = RequestLogMiddleware(answer)(requests.get("/", headers={"X-Request-ID": given}))
     assert (len(response["X-Request-ID"]), response["X-Request-ID"] == given) == (36, False)
 
 
 def test_each_request_is_one_line_with_its_facts(requests: RequestFactory, caplog: pytest.LogCaptureFixture) -> None:
     with caplog.at_level(logging.INFO, "server.request"):
-        RequestLine(answer)(requests.get("/integrations/?q=secret", headers={"X-Request-ID": "abc"}))
+        RequestLogMiddleware(answer)(requests.get("/integrations/?q=secret", headers={"X-Request-ID": "abc"}))
     [line] = caplog.records
     facts = {name: vars(line)[name] for name in ("method", "path", "status", "request_id", "ip")}
     expected = {"method": "GET", "path": "/integrations/", "status": 200, "request_id": "abc", "ip": "127.0.0.1"}
@@ -47,8 +47,8 @@ def test_probes_and_static_files_leave_no_line_when_all_is_well(
     requests: RequestFactory, caplog: pytest.LogCaptureFixture
 ) -> None:
     with caplog.at_level(logging.INFO, "server.request"):
-        RequestLine(answer)(requests.get("/healthz/live"))
-        RequestLine(lambda _: HttpResponse(status=503))(requests.get("/healthz/ready"))
+        RequestLogMiddleware(answer)(requests.get("/healthz/live"))
+        RequestLogMiddleware(lambda _: HttpResponse(status=503))(requests.get("/healthz/ready"))
     assert [vars(line)["path"] for line in caplog.records] == ["/healthz/ready"]
 
 
@@ -66,7 +66,7 @@ def test_the_address_is_the_one_the_proxy_added(
 ) -> None:
     settings.BEHIND_PROXY = behind_proxy
     request = requests.get("/", headers={"X-Forwarded-For": forwarded, "X-Request-ID": "abc"})
-    response = RequestLine(answer)(request)
+    response = RequestLogMiddleware(answer)(request)
     assert response.content == f"{ip} abc".encode()  # type: ignore[attr-defined]
 
 
@@ -74,7 +74,7 @@ def test_no_page_runs_inline_script_and_one_that_needs_more_brings_its_own_polic
     def own(request: HttpRequest) -> HttpResponse:
         return HttpResponse(headers={"Content-Security-Policy": "default-src 'none'"})
 
-    strict, brought = (SecurityHeaders(respond)(requests.get("/")) for respond in (answer, own))
+    strict, brought = (SecurityHeadersMiddleware(respond)(requests.get("/")) for respond in (answer, own))
     assert "unsafe" not in STRICT_POLICY
     assert (strict["Content-Security-Policy"], brought["Content-Security-Policy"]) == (
         STRICT_POLICY,

@@ -9,9 +9,9 @@ import httpx
 import pytest
 
 from registry.services.accounts import tokens
-from server.unprivileged import drops_to_nobody, unprivileged
+from server.unprivileged import drops_to_nobody, wrap_unprivileged
 from tests.database import owner_url
-from tests.registry.dead_letters.brokers.servers import free_port, listens, running
+from tests.registry.dead_letters.brokers.servers import find_free_port, listens, running
 from tests.server.test_web_processes import Site, answers, wait_until
 
 pytestmark = [pytest.mark.faults, pytest.mark.django_db(transaction=True)]
@@ -23,7 +23,7 @@ def pooled(tmp_path):
     program = shutil.which("pgbouncer", path="/usr/sbin:/usr/bin")
     if not program or drops_to_nobody():
         pytest.skip("pgbouncer: apt install pgbouncer")
-    parts, port = urlsplit(owner_url()), free_port()
+    parts, port = urlsplit(owner_url()), find_free_port()
     told = {"host": parts.hostname or "", "port": parts.port or 5432, "user": parts.username or ""}
     told |= dict(parse_qsl(parts.query))
     settings = tmp_path / "pgbouncer.ini"
@@ -33,7 +33,7 @@ def pooled(tmp_path):
         "pool_mode = transaction\ndefault_pool_size = 5\nserver_lifetime = 2\n"
     )
     # Like PostgreSQL, it refuses to run as root.
-    command, _ = unprivileged([program, str(settings)])
+    command, _ = wrap_unprivileged([program, str(settings)])
     with running(command, tmp_path / "pgbouncer.log", answers=listens(port)):
         yield f"postgresql://registry@127.0.0.1:{port}{parts.path}"
 
@@ -41,7 +41,7 @@ def pooled(tmp_path):
 def test_pages_live_settings_and_the_trail_work_behind_pgbouncer(tmp_path, pooled, approved, catalog, ada):
     system, production = catalog.systems["order-service"], catalog.environments["production"]
     _, token = tokens.issue_service(name="tests", system=system, environment=production, by=ada)
-    site = Site(tmp_path, free_port())
+    site = Site(tmp_path, find_free_port())
     site.environment["DATABASE_URL"] = pooled
     try:
         site.start("server.front")

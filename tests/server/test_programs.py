@@ -3,15 +3,15 @@
 import pytest
 
 from server import programs
-from server.processes import DidNotStart
-from tests.registry.dead_letters.brokers.servers import free_port
+from server.processes import StartError
+from tests.registry.dead_letters.brokers.servers import find_free_port
 
 
 def test_an_unreachable_channel_is_named_and_leaves_nothing(monkeypatch, tmp_path):
-    channel = f"http://127.0.0.1:{free_port()}/channel"
+    channel = f"http://127.0.0.1:{find_free_port()}/channel"
     monkeypatch.setattr(programs, "CHANNEL", channel)
     (tmp_path / "of an interrupted installation").touch()
-    with pytest.raises(DidNotStart) as refusal:
+    with pytest.raises(StartError) as refusal:
         programs.install(tmp_path)
     assert all(each in str(refusal.value) for each in (channel, "DATABASE_URL", "REDIS_URL", "PG_BIN"))
     assert not programs.is_installed(tmp_path)
@@ -19,7 +19,7 @@ def test_an_unreachable_channel_is_named_and_leaves_nothing(monkeypatch, tmp_pat
 
 
 def test_other_packages_are_installed_anew(monkeypatch):
-    folder = programs.programs().parent
+    folder = programs.ensure_programs().parent
     assert programs.is_installed(folder)
     monkeypatch.setattr(programs, "PACKAGES", ("postgresql >=19,<20",))
     assert not programs.is_installed(folder)

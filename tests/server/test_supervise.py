@@ -17,8 +17,8 @@ import pytest
 
 from server.embedded import Postgres
 from server.places import PROJECT
-from server.processes import free_port
-from server.unprivileged import postgres_home
+from server.processes import find_free_port
+from server.unprivileged import get_postgres_home
 from tests.faults import migrated
 
 pytestmark = pytest.mark.faults
@@ -35,13 +35,13 @@ class Registry:
     def __init__(self, folder: Path) -> None:
         self.state = folder / "state"
         self.told = folder / "told"
-        self.port = free_port()
+        self.port = find_free_port()
         self.process: subprocess.Popen[bytes] | None = None
 
     def begin_with_tables(self) -> None:
         """Create the tables in advance, which makes the start faster."""
         self.state.mkdir(mode=0o700)
-        home = postgres_home(self.state)
+        home = get_postgres_home(self.state)
         postgres = Postgres(home / "postgres", home / "run", self.state.with_name("postgres.log"))
         try:
             migrated.start(postgres)

@@ -10,7 +10,7 @@ import pytest
 from opentelemetry.proto.collector.trace.v1.trace_service_pb2 import ExportTraceServiceRequest
 from opentelemetry.proto.trace.v1.trace_pb2 import Span
 
-from tests.registry.dead_letters.brokers.servers import free_port
+from tests.registry.dead_letters.brokers.servers import find_free_port
 from tests.server.test_web_processes import Site, answers, wait_until
 
 pytestmark = [pytest.mark.faults, pytest.mark.django_db(transaction=True)]
@@ -43,7 +43,7 @@ def test_a_request_and_its_queries_belong_to_the_callers_trace(
     tmp_path: Path, collector: tuple[str, list[Span]]
 ) -> None:
     url, received = collector
-    site = Site(tmp_path, free_port())
+    site = Site(tmp_path, find_free_port())
     site.environment |= {
         "OTEL_EXPORTER_OTLP_ENDPOINT": url,
         "OTEL_EXPORTER_OTLP_COMPRESSION": "none",

@@ -14,7 +14,7 @@ from django.conf import settings
 
 from registry.models import Environment, Override
 from registry.services.live import overrides, releases
-from server.processes import dying_with_parent, stop_all
+from server.processes import stop_all, wrap_to_exit_with_parent
 from tests.database import database_url
 
 pytestmark = [pytest.mark.faults, pytest.mark.django_db(transaction=True)]
@@ -36,7 +36,7 @@ class Site:
         self.started, self.is_starting = [], False
 
     def start(self, module):
-        command = dying_with_parent([sys.executable, "-m", module], signal.SIGTERM)
+        command = wrap_to_exit_with_parent([sys.executable, "-m", module], signal.SIGTERM)
         process = subprocess.Popen(
             command, env=self.environment, stdout=self.log, stderr=self.log, start_new_session=True
         )

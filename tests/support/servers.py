@@ -12,7 +12,7 @@ from pathlib import Path
 import pytest
 from hypothesis import HealthCheck, settings
 
-from server.embedded import FORGETFUL, Postgres, Valkey
+from server.embedded import TEST_OPTIONS, Postgres, Valkey
 from tests.support import template_database
 
 PLAIN_IMPORT = builtins.__import__
@@ -64,7 +64,7 @@ def start_servers(at_end: Callable[[Callable[[], None]], None]) -> None:
     os.environ.setdefault("STATE_DIR", str(home))
     if "DATABASE_URL" in missing:
         home.chmod(0o711)
-        postgres = Postgres(home / "postgres", home / "run", home / "postgres.log", options=FORGETFUL)
+        postgres = Postgres(home / "postgres", home / "run", home / "postgres.log", options=TEST_OPTIONS)
         at_end(postgres.stop)
         start_migrated(postgres)
         os.environ["DATABASE_URL"] = postgres.url

@@ -13,8 +13,8 @@ from pathlib import Path
 
 from bench import machine, performance
 from bench.live import reads
-from bench.live.__main__ import verdict
-from server.demo_clients.runtimes import java_classpath
+from bench.live.__main__ import format_verdict
+from server.demo_clients.runtimes import build_java_classpath
 from server.places import PROJECT
 
 HERE = Path(__file__).parent
@@ -33,21 +33,27 @@ def main() -> int:
     parser.add_argument("--languages", nargs="+", choices=list(TARGETS_US), default=list(TARGETS_US))
     parser.add_argument("--rounds", type=int, default=15, help="measured rounds, after as many to warm up")
     parser.add_argument("--write", action="store_true", help="write the results to bench/results.md")
-    given = parser.parse_args()
+    options = parser.parse_args()
     with (
         tempfile.TemporaryDirectory(prefix="registry-bench-calls-") as folder,
-        reads.nginx(Path(folder), b"{}") as nginx,
+        reads.run_nginx(Path(folder), b"{}") as nginx,
     ):
-        text = "\n".join(report(given.languages, given.rounds, f"http://127.0.0.1:{nginx.port}"))
+        text = "\n".join(report(options.languages, options.rounds, f"http://127.0.0.1:{nginx.port}"))
     print(text)
-    if given.write:
+    if options.write:
         performance.write("bench.live.calls", text, performance.DETAILS)
     return 0
 
 
-def command(language: str) -> list[str]:
+def build_command(language: str) -> list[str]:
     if language == "java":
-        return ["java", "-Dslf4j.internal.verbosity=ERROR", "-cp", java_classpath("core"), str(HERE / "Calls.java")]
+        return [
+            "java",
+            "-Dslf4j.internal.verbosity=ERROR",
+            "-cp",
+            build_java_classpath("core"),
+            str(HERE / "Calls.java"),
+        ]
     return ["node", str(HERE / "calls.mjs")] if language == "node" else [sys.executable, str(HERE / "calls.py")]
 
 
@@ -56,7 +62,7 @@ def measure(language: str, provider: str, rounds: int, endpoint: str) -> tuple[f
     settings = json.dumps({"contracts": {"api": CONTRACT | {"endpoint": endpoint}}})
     arguments = [settings, endpoint, reads.ADDRESS, provider, str(2 * rounds)]
     environment = os.environ | {"PYTHONPATH": str(PROJECT / "sdk" / "python" / "src")}
-    lines = subprocess.check_output([*command(language), *arguments], env=environment, text=True).splitlines()
+    lines = subprocess.check_output([*build_command(language), *arguments], env=environment, text=True).splitlines()
     times = [tuple(map(float, line.split())) for line in lines[rounds:]]
     return statistics.median(bare for bare, _ in times), statistics.median(wrapped - bare for bare, wrapped in times)
 
@@ -75,7 +81,7 @@ def report(languages: list[str], rounds: int, endpoint: str) -> Iterator[str]:
     yield "|---|---|---|---|---|---|"
     for language in languages:
         bare, added = measure(language, "memory", rounds, endpoint)
-        in_memory = f"{bare:.1f} µs | {added:.1f} µs | {verdict(added, TARGETS_US[language], 'at most')}"
+        in_memory = f"{bare:.1f} µs | {added:.1f} µs | {format_verdict(added, TARGETS_US[language], 'at most')}"
         bare, added = measure(language, "loopback", rounds, endpoint)
         yield f"| {LIBRARIES[language]} | {in_memory} | {bare:.0f} µs | {added:.0f} µs |"
 

@@ -10,7 +10,7 @@ from integration_registry import OfflineRegistry, spans
 CALLS = 500
 
 
-def microseconds(client: httpx.Client, path: str) -> float:
+def measure_microseconds(client: httpx.Client, path: str) -> float:
     before = time.process_time()
     for _ in range(CALLS):
         client.post(path, content=b"{}", headers={"Content-Type": "application/json"}).raise_for_status()
@@ -24,7 +24,7 @@ def main(settings: str, endpoint: str, path: str, provider: str, rounds: str) ->
     bare = httpx.Client(base_url=endpoint, transport=transport, trust_env=False)
     wrapped = OfflineRegistry({"orders": json.loads(settings)}).integration("orders").http("api", transport=transport)
     for _ in range(int(rounds)):
-        print(microseconds(bare, path), microseconds(wrapped, path))
+        print(measure_microseconds(bare, path), measure_microseconds(wrapped, path))
 
 
 if __name__ == "__main__":

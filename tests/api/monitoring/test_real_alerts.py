@@ -13,8 +13,8 @@ from django.utils import timezone
 from registry.models import Integration, Person
 from registry.services.accounts import tokens
 from registry.services.monitoring import prometheus
-from server.demo_clients.alerting import Notification, alerting, programs
-from server.processes import last_lines
+from server.demo_clients.alerting import Notification, find_programs, run
+from server.processes import read_last_lines
 from tests import landscape
 from tests.api.conftest import Issue
 from tests.programs import find_program
@@ -57,7 +57,7 @@ def test_an_open_circuit_breaker_notifies_the_receiver_and_prevents_a_release(
     settings: Any,
     tmp_path: Path,
 ) -> None:
-    if not programs():
+    if not find_programs():
         find_program("prometheus")
     settings.METRICS_TOKEN = "let-me-see"
     _, token = tokens.issue_personal(name="Alertmanager", person=oncall, by=oncall)
@@ -90,19 +90,19 @@ def test_an_open_circuit_breaker_notifies_the_receiver_and_prevents_a_release(
         deadline = time.monotonic() + MAX_SECONDS
         while ("IntegrationCircuitOpen", alert) not in received() or check() != release_check:
             if time.monotonic() > deadline:
-                logs = [last_lines(tmp_path / f"{name}.log") for name in ("prometheus", "alertmanager")]
+                logs = [read_last_lines(tmp_path / f"{name}.log") for name in ("prometheus", "alertmanager")]
                 pytest.fail("\n".join([f"The receiver got {received()}, and the release check {check()}.", *logs]))
             report(breaker)
             time.sleep(0.5)
 
     rules, routes = (read(f"monitoring/{name}").text for name in ("prometheus-rules", "alertmanager"))
-    with alerting(
+    with run(
         tmp_path,
         registry=live_server.url,
         token=token,
         rules=rules,
         routes=routes,
-        tell=notified.append,
+        notify=notified.append,
         metrics_token=settings.METRICS_TOKEN,
     ) as settings.PROMETHEUS_URL:
         report_until("open", alert="firing", release_check="failed")

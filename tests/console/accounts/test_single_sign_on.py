@@ -17,7 +17,7 @@ from registry.services.accounts import people
 from registry.services.accounts.people import Access
 from registry.services.review import reviews
 from server.places import PROJECT
-from server.single_sign_on import group_mapping
+from server.single_sign_on import parse_group_mapping
 from tests import landscape, letters
 from tests.console.accounts.steps import is_signed_in, logged, mailed_link, sign_in
 from tests.console.browsing import browse, text
@@ -216,7 +216,7 @@ def test_a_review_that_ended_meanwhile_is_not_signed(provider, review, ann):
 
 def test_a_company_is_set_up_as_the_guide_says_and_everyone_sees_their_part(running, settings, db):
     guide = (PROJECT / "docs" / "guides" / "sign-in.md").read_text()
-    running.configure(settings, group_mapping(re.findall(r"OIDC_GROUPS='(.*?)'", guide, re.DOTALL)[0]))
+    running.configure(settings, parse_group_mapping(re.findall(r"OIDC_GROUPS='(.*?)'", guide, re.DOTALL)[0]))
 
     def member_of(group):
         running.knows(group, preferred_username=group, groups=[group])

@@ -10,7 +10,7 @@ from pathlib import Path
 import psycopg
 
 from server.embedded import Postgres
-from server.places import socket_folder
+from server.places import get_socket_folder
 from tests.faults import migrated
 from tests.faults.redrive.world import DEAD, TOPIC, World
 from tests.registry.dead_letters.brokers.servers import RabbitMQ
@@ -25,7 +25,9 @@ class Stand:
         folder.chmod(0o711)
         self.lease_s = lease_s
         self.folder = folder
-        self.postgres = Postgres(folder / "postgres", socket_folder(folder), folder / "postgres.log", options=OPTIONS)
+        self.postgres = Postgres(
+            folder / "postgres", get_socket_folder(folder), folder / "postgres.log", options=OPTIONS
+        )
         self.rabbitmq = RabbitMQ(folder / "rabbitmq")
         self.rabbitmq.home.mkdir()
 
@@ -42,7 +44,7 @@ class Stand:
             "MODE": "test",
             "DJANGO_SETTINGS_MODULE": "server.settings",
             "DATABASE_URL": self.postgres.url,
-            "REDIS_URL": f"unix://{socket_folder(self.folder)}/valkey.sock",
+            "REDIS_URL": f"unix://{get_socket_folder(self.folder)}/valkey.sock",
             "STATE_DIR": str(self.folder),
             "REDRIVE_LEASE_SECONDS": str(self.lease_s),
             "LOG_LEVEL": "ERROR",

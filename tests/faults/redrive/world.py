@@ -14,7 +14,7 @@ import pika
 import redis
 
 from server.embedded import Valkey
-from server.places import socket_folder
+from server.places import get_socket_folder
 from tests.registry.dead_letters.brokers.servers import RabbitMQ
 
 TOPIC, DEAD = "orders.events", "orders.events.dead"
@@ -74,7 +74,7 @@ class RedisWorld(World):
         self.server = Valkey(
             state / "valkey",
             # The registry only connects to sockets in the same folder as its own.
-            socket_folder(state.parent),
+            get_socket_folder(state.parent),
             state / "valkey.log",
             options=("--appendonly", "yes", "--appendfsync", "always"),
         )

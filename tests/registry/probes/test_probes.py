@@ -17,7 +17,7 @@ import pytest
 from registry import probes
 from registry.monitoring.synthetic_requests import build_synthetic_request
 from registry.record import DesignRecord
-from server.processes import free_port
+from server.processes import find_free_port
 from tests.registry.dead_letters.brokers import servers
 from tests.registry.dialects.certificates import Authority
 
@@ -204,7 +204,7 @@ FTPServer(("127.0.0.1", int(port)), handler).serve_forever()
 
 
 def test_ftps(check: Check, folder: Path, authority: Authority, tmp_path: Path) -> None:
-    port, certificate = free_port(), authority.certificate("127.0.0.1")
+    port, certificate = find_free_port(), authority.certificate("127.0.0.1")
     command = [sys.executable, "-c", FTP_SERVER, str(port), str(folder.parent), str(certificate)]
     with servers.running(command, tmp_path / "ftp.log", answers=servers.listens(port)):
         checks_folder(check, f"ftps://127.0.0.1:{port}/out", folder)

@@ -20,10 +20,10 @@ from redis import Redis
 
 from registry.live.hints import CHANNEL
 from registry.models import Token
-from server.front.__main__ import configured
+from server.front.__main__ import build_config
 from server.front.protocol import SettingsProtocol
-from server.front.reverse_proxy import PassedOn
-from server.front.shared_state import Desk
+from server.front.reverse_proxy import ReverseProxy
+from server.front.shared_state import FrontState
 from tests.api.conftest import Issue
 from tests.api.conftest import issue as issue
 from tests.database import database_url
@@ -85,10 +85,10 @@ class Front:
 
     def __init__(self, folder: Path, database_url: str) -> None:
         self.socket = folder / "web.sock"
-        self.desk = Desk(database_url=database_url, redis_url=settings.REDIS_URL, folder=folder)
+        self.desk = FrontState(database_url=database_url, redis_url=settings.REDIS_URL, folder=folder)
         self.listener = socket.create_server(("127.0.0.1", 0))
         self.port = self.listener.getsockname()[1]
-        config = configured(self.desk, str(self.socket))
+        config = build_config(self.desk, str(self.socket))
         config.timeout_graceful_shutdown = 1
         self.server = uvicorn.Server(config)
         self.thread = threading.Thread(target=self._run, daemon=True)
@@ -104,7 +104,7 @@ class Front:
         self.desk.stop()
         clock.cancel()
         passing = self.server.config.app
-        assert isinstance(passing, PassedOn)
+        assert isinstance(passing, ReverseProxy)
         await passing.aclose()
 
     def start(self) -> None:

@@ -14,7 +14,7 @@ import pytest
 from registry.models import Integration, Person, Release, Token
 from registry.services.accounts import tokens
 from registry.services.live import releases
-from server.front.shared_state import bookmark
+from server.front.shared_state import build_bookmark
 from tests.api.conftest import Issue
 from tests.api.conftest import foreign as foreign
 from tests.server.front.conftest import Front, Reader, get, until
@@ -174,7 +174,7 @@ def test_a_heartbeat_is_a_comment_when_nothing_moved(front: Front, release: Rele
         reader = follow(connection, token[1])
         reader.event()
         beat(front)
-        assert reader.chunk() == bookmark(release.number).split(b"\r\n", 1)[1].removesuffix(b"\r\n")
+        assert reader.chunk() == build_bookmark(release.number).split(b"\r\n", 1)[1].removesuffix(b"\r\n")
         beat(front)
         assert reader.chunk() == b":\n\n"
 
@@ -226,7 +226,7 @@ def test_a_follower_that_does_not_read_is_dropped(front: Front, release: Release
         [transport] = grant.followers
         loop = front.server.servers[0].get_loop()
         for _ in range(200):
-            loop.call_soon_threadsafe(transport.write, bookmark(1) * 2_000)
+            loop.call_soon_threadsafe(transport.write, build_bookmark(1) * 2_000)
         assert until(lambda: front.desk.followers == 0)
     assert front.desk.counts["dropped"] == 1
 
@@ -238,7 +238,7 @@ def test_the_stream_needs_a_token_that_opens_something(front: Front, given: str)
 
 def beat(front: Front) -> None:
     loop = front.server.servers[0].get_loop()
-    asyncio.run_coroutine_threadsafe(front.desk._beat(), loop).result(10)
+    asyncio.run_coroutine_threadsafe(front.desk._send_heartbeats(), loop).result(10)
 
 
 @pytest.mark.long

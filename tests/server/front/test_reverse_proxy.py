@@ -8,7 +8,7 @@ from typing import Any
 import pytest
 
 from server.front import reverse_proxy
-from server.wsgi import told_by_the_front
+from server.wsgi import with_peer_address
 from tests.server.front.conftest import Front, Reader, get
 
 
@@ -118,4 +118,4 @@ def test_who_is_connected_is_believed_on_the_unix_socket_alone(connected: str, s
         return [environ["REMOTE_ADDR"].encode()]
 
     environ = {"REMOTE_ADDR": connected, "HTTP_X_REGISTRY_PEER": "192.0.2.7"}
-    assert list(told_by_the_front(application)(environ, None)) == [seen.encode()]
+    assert list(with_peer_address(application)(environ, None)) == [seen.encode()]

@@ -3,21 +3,21 @@
 import asyncio
 import threading
 
-from server.front.web_processes import Webs
+from server.front.web_processes import WebProcesses
 from tests.server.front.conftest import Behind, Web
 
 
 def test_simultaneous_requests_find_the_remaining_process_after_several_have_stopped(tmp_path):
     servers = [Web(str(tmp_path / f"web-{name}.sock"), Behind) for name in "abc"]
-    webs = Webs(tmp_path / "web.sock")
+    webs = WebProcesses(tmp_path / "web.sock")
 
     async def after_two_have_stopped():
-        for web in await webs.in_turn():
+        for web in await webs.list_round_robin():
             await web.pool.request("GET", "http://web/")
         for name in "ab":
             (tmp_path / f"web-{name}.sock").unlink()
         try:
-            return await asyncio.gather(webs.in_turn(), webs.in_turn())
+            return await asyncio.gather(webs.list_round_robin(), webs.list_round_robin())
         finally:
             await webs.aclose()
 

@@ -22,8 +22,8 @@ from typing import Any
 
 import pytest
 
-from server.processes import Process, kill_group, last_lines, spawn, stop, stop_all
-from server.processes import free_port as free_port
+from server.processes import Process, kill_group, read_last_lines, spawn, stop, stop_all
+from server.processes import find_free_port as find_free_port
 from tests import tools
 from tests.programs import skip_without
 
@@ -54,12 +54,12 @@ def answering(
     environment: Mapping[str, str] = MappingProxyType({}),
 ) -> Process:
     """Start a server, and wait until it responds."""
-    process = spawn(command, log=log, dies_by=dies_by, env={**os.environ, **environment})
+    process = spawn(command, log=log, exit_signal=dies_by, env={**os.environ, **environment})
     deadline = time.monotonic() + 60
     while not answers():
         if process.poll() is not None or time.monotonic() > deadline:
             stop(process, by=signal.SIGTERM)
-            pytest.fail(f"{command[0]} did not start:\n{last_lines(log)}")
+            pytest.fail(f"{command[0]} did not start:\n{read_last_lines(log)}")
         time.sleep(0.05)
     return process
 
@@ -90,9 +90,9 @@ class RabbitMQ:
     """
 
     home: Path
-    port: int = field(default_factory=free_port)
-    distribution: int = field(default_factory=free_port)
-    names: int = field(default_factory=free_port)
+    port: int = field(default_factory=find_free_port)
+    distribution: int = field(default_factory=find_free_port)
+    names: int = field(default_factory=find_free_port)
     password: str = field(default_factory=lambda: secrets.token_hex(8))
     process: Process | None = field(default=None, init=False)
     register: Process | None = field(default=None, init=False)
@@ -178,7 +178,7 @@ def nats(home: Path, *more: str) -> Iterator[str]:
     binary = shutil.which("nats-server", path=f"{os.environ['PATH']}{os.pathsep}/usr/sbin")
     if not binary:
         skip_without("nats-server")
-    port = free_port()
+    port = find_free_port()
     command = [str(binary), "-a", "127.0.0.1", "-p", str(port), "-js", "-sd", str(home), *more]
     with running(command, home / "nats.log", answers=listens(port)):
         yield f"nats://127.0.0.1:{port}"
@@ -229,7 +229,7 @@ def kafka_itself(home: Path) -> Iterator[tuple[str, str]]:
     """Run a real Kafka. Yield its host:port, and its URL for a user who only has granted rights."""
     if not shutil.which("java") or not (KAFKA / "jars").is_dir():
         pytest.skip("Kafka: mvn -f tests/tools/kafka dependency:copy-dependencies")
-    port, guarded, controller, password = free_port(), free_port(), free_port(), secrets.token_hex(8)
+    port, guarded, controller, password = find_free_port(), find_free_port(), find_free_port(), secrets.token_hex(8)
     settings = home / "server.properties"
     told = {"port": port, "guarded": guarded, "controller": controller, "home": home, "password": password}
     settings.write_text(KAFKA_SETTINGS.format(**told))
@@ -242,7 +242,7 @@ def kafka_itself(home: Path) -> Iterator[tuple[str, str]]:
 @contextmanager
 def sqs(home: Path) -> Iterator[str]:
     """Run moto's server, which simulates Amazon SQS, and yield its URL."""
-    port = free_port()
+    port = find_free_port()
     command = [sys.executable, "-m", "moto.server", "-H", "127.0.0.1", "-p", str(port)]
     with running(command, home / "moto.log", answers=listens(port)):
         yield f"http://tests:tests@127.0.0.1:{port}?region=eu-west-1"

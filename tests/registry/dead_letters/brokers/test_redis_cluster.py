@@ -9,8 +9,8 @@ import redis
 
 from registry.dead_letters.brokers import BrokerError, OutgoingMessage, Place, SendStatus, connect
 from registry.dead_letters.brokers.redis_streams import WrongNodeError
-from server.embedded import valkey_server
-from tests.registry.dead_letters.brokers.servers import free_port, listens, running
+from server.embedded import find_valkey_server
+from tests.registry.dead_letters.brokers.servers import find_free_port, listens, running
 from tests.registry.dead_letters.brokers.worlds import eventually
 
 pytestmark = pytest.mark.brokers
@@ -24,9 +24,9 @@ def nodes(tmp_path: Path) -> Iterator[list[redis.Redis]]:
     with ExitStack() as stack:
         nodes, buses = [], []
         for number in range(2):
-            port, bus = free_port(), free_port()
+            port, bus = find_free_port(), find_free_port()
             (folder := tmp_path / str(number)).mkdir()
-            command = [str(valkey_server()), "--port", str(port), "--bind", "127.0.0.1", "--dir", str(folder)]
+            command = [str(find_valkey_server()), "--port", str(port), "--bind", "127.0.0.1", "--dir", str(folder)]
             command += ["--save", "", "--cluster-enabled", "yes", "--cluster-port", str(bus)]
             stack.enter_context(running(command, folder / "log", answers=listens(port)))
             node = stack.enter_context(redis.Redis(port=port))

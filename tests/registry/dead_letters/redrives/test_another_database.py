@@ -9,7 +9,7 @@ from django.db import connection
 from registry.dead_letters import restore_detection
 from registry.dead_letters.redrives import jobs, sending
 from registry.models import DatabaseMark, DeadLetterSource, Event, Person, RedriveJob
-from server.embedded import postgres_bin, server_environment
+from server.embedded import build_server_environment, find_postgres_bin
 from tests import database
 from tests import letters as made
 from tests.database import owner_url
@@ -23,13 +23,13 @@ def copied() -> Iterator[Callable[[], None]]:
     copy = f"{first}_copy"
 
     def restore() -> None:
-        dump = [str(postgres_bin() / "pg_dump"), "--no-owner", "-d", owner_url()]
-        kept = subprocess.run(dump, check=True, capture_output=True, env=server_environment())
+        dump = [str(find_postgres_bin() / "pg_dump"), "--no-owner", "-d", owner_url()]
+        kept = subprocess.run(dump, check=True, capture_output=True, env=build_server_environment())
         with database.owner() as server:
             server.execute(f'CREATE DATABASE "{copy}" TEMPLATE template0')
         move(copy)
-        fill = [str(postgres_bin() / "psql"), "-qX", "-v", "ON_ERROR_STOP=1", "-d", owner_url()]
-        subprocess.run(fill, check=True, capture_output=True, input=kept.stdout, env=server_environment())
+        fill = [str(find_postgres_bin() / "psql"), "-qX", "-v", "ON_ERROR_STOP=1", "-d", owner_url()]
+        subprocess.run(fill, check=True, capture_output=True, input=kept.stdout, env=build_server_environment())
 
     def move(name: str) -> None:
         database.disconnect()

@@ -11,7 +11,7 @@ from django.urls import reverse
 from registry.models import Integration, Person
 from registry.services.monitoring import prometheus
 from tests.console.browsing import browse, text
-from tests.registry.dead_letters.brokers.servers import free_port
+from tests.registry.dead_letters.brokers.servers import find_free_port
 
 
 def answer(monkeypatch: pytest.MonkeyPatch, status: int, body: str) -> list[dict[str, Any]]:
@@ -60,7 +60,7 @@ def test_only_names_of_metrics_are_sent_and_the_answer_is_kept(settings: Any, mo
 def test_the_page_opens_without_an_answer(
     approved: Integration, mallory: Person, settings: Any, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    settings.PROMETHEUS_URL = f"http://127.0.0.1:{free_port()}"
+    settings.PROMETHEUS_URL = f"http://127.0.0.1:{find_free_port()}"
     ask = prometheus.fetch_current_values
     monkeypatch.setattr(prometheus, "fetch_current_values", lambda slug, names: ask(slug, ["orders_lag", *names]))
     page = browse(mallory).get(reverse("monitoring", args=[approved.slug]))

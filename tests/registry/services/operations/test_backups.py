@@ -10,7 +10,7 @@ from django.core.management import CommandError, call_command
 from psycopg import sql
 
 from registry.models import Release
-from server.embedded import postgres_bin
+from server.embedded import find_postgres_bin
 from server.places import PROJECT
 from tests.support import template_database
 
@@ -26,7 +26,7 @@ def empty_database():
 
 @pytest.mark.django_db(transaction=True)
 def test_the_drill(approved, zoe, empty_database, settings, tmp_path):
-    settings.PG_BIN, folder = str(postgres_bin()), tmp_path / "backup"
+    settings.PG_BIN, folder = str(find_postgres_bin()), tmp_path / "backup"
     call_command("backup", folder)
     with pytest.raises(CommandError, match="File exists"):
         call_command("backup", folder)
