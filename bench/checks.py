@@ -33,7 +33,8 @@ def main() -> int:
             seconds, processor = run(options.checks, server.server_port)
             server.shutdown()
     text = (
-        f"{options.checks:,} checks of a provider that takes {options.response_ms} ms ran in {seconds:.0f} s on one worker,"
+        f"{options.checks:,} checks of a provider that takes {options.response_ms} ms ran in {seconds:.0f} s "
+        "on one worker,"
         f" with {processor:.0f} s of processor time, the provider's included. They are due every 300 s."
     )
     print(text)

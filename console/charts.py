@@ -47,7 +47,10 @@ def draw_ages(levels: Sequence[Level]) -> SafeString | str:
     if not level_ages:
         return ""
     peak = max(age for _, age in level_ages)
-    description = f"The oldest was {_format_age(level_ages[-1][1])} old at the last check; at most {_format_age(peak)} in three days"
+    description = (
+        f"The oldest was {_format_age(level_ages[-1][1])} old at the last check; at most {_format_age(peak)} in "
+        "three days"
+    )
     bars = (_build_level_bar(level, age / peak, _format_age(age)) for level, age in level_ages)
     return _add_axes(_draw(description, LEVEL_HOURS, bars), top=_format_age(peak), start="3 days ago")
 

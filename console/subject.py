@@ -29,7 +29,7 @@ def find(slug: str) -> Integration:
 
 
 def get_revision(integration: Integration, version: str) -> Revision:
-    """Return the revision with this version, or the newest one if `get_version` is empty."""
+    """Return the revision with this version, or the newest one if `version` is empty."""
     if not version:
         assert integration.current is not None
         return integration.current

@@ -9,7 +9,7 @@ from server import record_reference, sbom
 from server.places import PROJECT
 from server.variables import VARIABLES
 
-READERS = {"env", "flag", "number", "words", "networks", "doors"}
+READERS = {"env", "env_flag", "env_int", "env_list", "env_networks", "env_endpoints"}
 SET_BY_IMAGE = {
     *("MODE", "SECRET_KEY", "SIGNING_KEY", "DATABASE_URL", "APP_DATABASE_URL", "REDIS_URL", "METRICS_TOKEN", "PG_BIN"),
     *("HOST", "PORT", "STATE_DIR", "STATIC_ROOT", "WEB_SOCKET", "BEAT_SCHEDULE_FILE", "PROMETHEUS_MULTIPROC_DIR"),

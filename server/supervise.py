@@ -185,7 +185,8 @@ class Supervisor:
             self.watchdog.forget(child.process.pid)
             wait_s = child.plan_restart(now)
             print_status(
-                f"{child.name} ended ({describe_exit(child.process.returncode)}); it starts again in {wait_s:.0f} s. {child.log}"
+                f"{child.name} ended ({describe_exit(child.process.returncode)}); it starts again in "
+                f"{wait_s:.0f} s. {child.log}"
             )
         elif now >= child.due_at:
             child.due_at = 0.0

@@ -17,12 +17,12 @@ STREAM_PATH = SETTINGS_PREFIX + b"stream"
 INTEGRATION_PATH = re.compile(rb"/api/v1/settings/" + SlugConverter.regex.encode())
 MAX_WAIT_S = 55
 
-TOKEN_MISSING = "This URL needs a token."
-TOKEN_INVALID = "This token is unknown, expired or revoked."
-PERSONAL_TOKEN = "A personal token can't read live settings, because it doesn't belong to an environment."
-PERSONAL_TOKEN_FIX = "Ask an administrator for a service token of your system in this environment."
+MISSING_CREDENTIAL = "This URL needs a token."
+INVALID_CREDENTIAL = "This token is unknown, expired or revoked."
+NOT_A_SERVICE_MESSAGE = "A personal token can't read live settings, because it doesn't belong to an environment."
+NOT_A_SERVICE_FIX = "Ask an administrator for a service token of your system in this environment."
 NOT_SERVED = "This token can't read settings of this integration."
-TOKEN_UNCHECKED = "The database is not responding, so a new token can't be checked."
+UNCHECKED_CREDENTIAL = "The database is not responding, so a new token can't be checked."
 SERVER_BEHIND = "The database is not responding, and this server has older settings than you already have."
 CHALLENGE = {"WWW-Authenticate": 'Bearer realm="registry"'}
 ERROR_HEADERS = {"Cache-Control": "private, no-store", "Vary": "Authorization"}

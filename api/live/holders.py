@@ -16,7 +16,7 @@ from api.live import access, signed_settings
 from registry.live import settings_query, wire
 from registry.live.settings_query import Grant, ServedRelease
 
-PERSONAL_TOKEN = "A personal token can't read live settings. Ask an administrator for a service token."
+NOT_A_SERVICE_MESSAGE = "A personal token can't read live settings. Ask an administrator for a service token."
 MAX_BODY_SIZE = 200_000
 
 
@@ -45,9 +45,9 @@ def load_grant(token_digest: str) -> Grant:
     """Return the releases that this token may read: those of its system's integrations. Uses one SQL statement."""
     grant = settings_query.load_full_grant(token_digest) if token_digest else None
     if grant is None or not grant.is_valid:
-        raise AccessError(401, access.TOKEN_INVALID if token_digest else access.TOKEN_MISSING)
+        raise AccessError(401, access.INVALID_CREDENTIAL if token_digest else access.MISSING_CREDENTIAL)
     if not grant.is_service:
-        raise AccessError(403, PERSONAL_TOKEN)
+        raise AccessError(403, NOT_A_SERVICE_MESSAGE)
     return grant
 
 

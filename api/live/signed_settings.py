@@ -95,9 +95,9 @@ def _hash_token(request: HttpRequest) -> str:
 
 def _check_grant(request: HttpRequest, grant: Grant | None) -> HttpResponse | None:
     if grant is None or not grant.is_valid:
-        return token_needed_response(request, access.TOKEN_INVALID)
+        return token_needed_response(request, access.INVALID_CREDENTIAL)
     if not grant.is_service:
-        return problem_response(request, "not-allowed", access.PERSONAL_TOKEN, fix=access.PERSONAL_TOKEN_FIX)
+        return problem_response(request, "not-allowed", access.NOT_A_SERVICE_MESSAGE, fix=access.NOT_A_SERVICE_FIX)
     return None
 
 

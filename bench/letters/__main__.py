@@ -134,12 +134,18 @@ def report(rates: "list[Rate]", measurements: Measurements, options: argparse.Na
     for name, counts in count_queries(measurements).items():
         times = [measurements[size][name].median_ms for size in sizes]
         query_counts = " → ".join(dict.fromkeys(map(str, counts)))
-        yield f"| {name} | {query_counts} | {' | '.join(f'{time_ms:,.1f}' for time_ms in times)} | {times[-1] / times[0]:.1f} |"
+        yield (
+            f"| {name} | {query_counts} | {' | '.join(f'{time_ms:,.1f}' for time_ms in times)} | "
+            f"{times[-1] / times[0]:.1f} |"
+        )
 
 
 def report_rates(rates: "list[Rate]", options: argparse.Namespace) -> Iterator[str]:
     yield "\n### Collected and sent again"
-    yield f"\nLetters per second, one worker, {options.letters:,} letters (SQS a tenth) in each of {options.rounds} rounds;"
+    yield (
+        f"\nLetters per second, one worker, {options.letters:,} letters (SQS a tenth) in each of {options.rounds} "
+        "rounds;"
+    )
     yield "beside it, in the same round, a loop that reads or sends as many messages through the broker's own client"
     yield "(redis-py, nats-py, pika, confluent-kafka, boto3), used straight on one connection, and keeps nothing. It"
     yield "sends one by one, each confirmed before the next; to RabbitMQ mandatory, on one channel. A redrive commits"

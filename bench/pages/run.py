@@ -105,7 +105,8 @@ def _build_section(lines: list[str], summaries: list[str], server_note: str, rou
     return [
         "## Pages",
         "",
-        f"`python -m bench.pages --write` on {datetime.now(UTC):%d %B %Y}: {machine.describe()}; {server_note}.{_describe_load()}",
+        f"`python -m bench.pages --write` on {datetime.now(UTC):%d %B %Y}: {machine.describe()}; "
+        f"{server_note}.{_describe_load()}",
         "Processor time of Django and its PostgreSQL backend together (elapsed time if PostgreSQL runs elsewhere).",
         f"Django's test client opens each page at every size in turns; medians of {rounds - 1} rounds after a first,",
         "in milliseconds. The ratios are between sizes, and to a bare Django view with one query at the largest size.",

@@ -45,7 +45,9 @@ def _build_change_context(draft: Revision, changed: list[Description]) -> dict[s
     return {
         "readiness": readiness.assess(draft),
         "comparison": build_comparison(draft.based_on.record, draft.record, limit=MAX_CHANGES),
-        "change_note": f"Updated from the API description of {', '.join(description.name for description in changed[:10])}.",
+        "change_note": (
+            f"Updated from the API description of {', '.join(description.name for description in changed[:10])}."
+        ),
     }
 
 

@@ -70,7 +70,7 @@ class ParsedYaml:
 
 
 def parse(text: str, list_findings: Callable[[DesignRecord], Sequence[Finding]] = lambda record: ()) -> ParsedYaml:
-    """Parse the record in `text`, and return it with problems of the schema and `list_findings` of the rules by line."""
+    """Parse the record in `text`, and return it with problems of the schema and `findings` of the rules by line."""
     source = None
     try:
         source = read_yaml(text)

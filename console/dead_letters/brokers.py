@@ -50,7 +50,7 @@ def edit(request: PageRequest, key: int = 0) -> HttpResponse:
 
 def _test_connection(broker: Broker, request: PageRequest, by: Person) -> dict[str, ConnectionTest | Invalid]:
     try:
-        return {"tried": connections.test_connection(broker, request.POST.get("place", ""), by=by)}
+        return {"tried": connections.check_connection(broker, request.POST.get("place", ""), by=by)}
     except Invalid as error:
         return {"refused": error}
 

@@ -34,7 +34,9 @@ class BrokerForm(forms.Form):
     credentials = forms.CharField(
         required=False,
         max_length=300,
-        help_text=f"Where user:password is stored: env:{VARIABLE_PREFIX}… or file:/… The registry doesn't store passwords.",
+        help_text=(
+            f"Where user:password is stored: env:{VARIABLE_PREFIX}… or file:/… The registry doesn't store passwords."
+        ),
         widget=forms.TextInput(attrs={"autocomplete": "off", "spellcheck": "false"}),
     )
     is_active = forms.BooleanField(required=False, initial=True, label="In use")

@@ -85,8 +85,8 @@ def archive(source: DeadLetterSource, keys: Iterable[int], *, reason: str, by: P
 def discard(source: DeadLetterSource, keys: Iterable[int], *, reason: str, by: Person, batch_total: int = 0) -> int:
     """Discard messages and permanently delete their content. Return how many were discarded.
 
-    Where two users are needed, one archives the messages and another discards them. `batch_total` is the total number of
-    messages if they are discarded in several batches.
+    Where two users are needed, one archives the messages and another discards them. `batch_total` is the total number
+    of messages if they are discarded in several batches.
     """
     keys = set(keys)
     permissions.require_letter_editor(by)
@@ -113,7 +113,10 @@ def explain_second_person(source: DeadLetterSource, count: int, *, by: Person) -
     if count > SECOND_PERSON_THRESHOLD:
         return f"there are more than {SECOND_PERSON_THRESHOLD}"
     if count + _count_discarded_alone(source, by) > SECOND_PERSON_THRESHOLD:
-        return f"with those that {by.name} discarded alone in the last 24 hours, there are more than {SECOND_PERSON_THRESHOLD}"
+        return (
+            f"with those that {by.name} discarded alone in the last 24 hours, there are more than "
+            f"{SECOND_PERSON_THRESHOLD}"
+        )
     return ""
 
 

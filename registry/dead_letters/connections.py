@@ -132,7 +132,7 @@ class ConnectionTest:
     words: str
 
 
-def test_connection(broker: Broker, place: str, kind: str = "", *, by: Person) -> ConnectionTest:
+def check_connection(broker: Broker, place: str, kind: str = "", *, by: Person) -> ConnectionTest:
     """Test whether the broker responds and has this queue, stream or topic. Nothing is changed there."""
     permissions.require_broker_editor(by)
     validator = Validator()
@@ -247,7 +247,8 @@ def _check_endpoint(endpoint: Endpoint, scheme: str) -> Endpoint:
         if not _is_allowed(ip, endpoint.port):
             prefix = "" if ip == endpoint.host else f"{endpoint.host} is at {ip}. "
             raise BlockedConnectionError(
-                f"{prefix}Connections there are not allowed: add {_format_network(ip, endpoint.port)} to BROKER_NETWORKS."
+                f"{prefix}Connections there are not allowed: add {_format_network(ip, endpoint.port)} to "
+                "BROKER_NETWORKS."
             )
     return endpoint if scheme in TLS_SCHEMES else Endpoint(addresses[0], endpoint.port)
 

@@ -6,7 +6,7 @@ from typing import TypeVar
 
 from django.db import InterfaceError, OperationalError, connection
 
-Result = TypeVar("Written")
+Result = TypeVar("Result")
 RETRY_EVERY_S = 0.5
 
 

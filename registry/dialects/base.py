@@ -129,9 +129,8 @@ class Contract:
             return
         if path.endswith("retry.delays_ms"):
             designed = designed or self.describe_waits()
-        description = (
-            designed
-            or f"{labels.format_field(path.rpartition('.')[2])}: {labels.format_setting(path.rpartition('.')[2], value)}"
+        description = designed or (
+            f"{labels.format_field(path.rpartition('.')[2])}: {labels.format_setting(path.rpartition('.')[2], value)}"
         )
         # A later loss for the same value is more precise, and replaces the earlier one.
         pointer = f"{self.pointer}.{path}"

@@ -80,7 +80,7 @@ def _is_same_point(first: Point, second: Point) -> bool:
 
 
 def verify(public_key: bytes, message: bytes, signature: bytes) -> bool:
-    """Whether the holder of `parse_public_key` (32 bytes) signed `message` (bytes) with `signature` (64 bytes)."""
+    """Whether the holder of `public_key` (32 bytes) signed `message` (bytes) with `signature` (64 bytes)."""
     if len(public_key) != 32 or len(signature) != 64:
         return False
     key, nonce = _decode_point(public_key), _decode_point(signature[:32])

@@ -54,7 +54,9 @@ PRINTED = (
     Exporter("pdf", "PDF", "The whole document with diagrams and signatures, as PDF/A for an archive.",
              ".pdf", "application/pdf", _write_pdf, is_text=False),
     Exporter("docx", "Word", "The whole document, to edit or to put into your company's template.",
-             ".docx", "application/vnd.openxmlformats-officedocument.wordprocessingml.document", _write_word, is_text=False),
+             ".docx", (
+             "application/vnd.openxmlformats-officedocument.wordprocessingml.document"
+             ), _write_word, is_text=False),
 )  # fmt: skip
 DOCUMENTS = (
     Exporter("markdown", "Markdown", "The whole document with its history and signatures, for a wiki or an archive.",
@@ -68,7 +70,8 @@ SOURCES = (
     Exporter("json", "JSON", "The record for programs. The schema is at /api/schemas/design-record.json.",
              ".json", "application/json", lambda record, cover: write_json(record)),
     Exporter("topology", "Topology as Mermaid", "The diagram as text, for pages that support Mermaid.",
-             ".topology.mmd", "text/vnd.mermaid", _reveal_hidden_in(lambda record, cover: write_topology_mermaid(record))),
+             ".topology.mmd", "text/vnd.mermaid",
+             _reveal_hidden_in(lambda record, cover: write_topology_mermaid(record))),
     Exporter("saga", "Saga as Mermaid", "The saga's steps and their compensation, as a sequence diagram.",
              ".saga.mmd", "text/vnd.mermaid", _reveal_hidden_in(lambda record, cover: write_saga_mermaid(record))),
 )  # fmt: skip

@@ -70,13 +70,19 @@ class Box:
         first = middle - (len(texts) - 1) * LINE / 2 + 4.5 + shift
         room = self.width - (32 if self.node.shape in ("queue", "files") else 16)
         lines = "".join(text.at(x, first + index * LINE, room) for index, text in enumerate(texts))
-        return f'<g class="topo-node {self.node.css}" data-node="{escape_xml(self.node.key)}">{self._render_shape()}{lines}</g>'
+        return (
+            f'<g class="topo-node {self.node.css}" '
+            f'data-node="{escape_xml(self.node.key)}">{self._render_shape()}{lines}</g>'
+        )
 
     def _render_shape(self) -> str:
         x, y, w, h = self.x, self.y, self.width, self.height
         if self.node.shape == "store":
             curve = f"a{format_coord(w / 2)} 7 0 0 0 {format_coord(w)} 0"
-            body = f"M{format_coord(x)} {format_coord(y + 7)}{curve}v{format_coord(h - 14)}a{format_coord(w / 2)} 7 0 0 1 {format_coord(-w)} 0z"
+            body = (
+                f"M{format_coord(x)} {format_coord(y + 7)}{curve}v{format_coord(h - 14)}a{format_coord(w / 2)} 7 "
+                f"0 0 1 {format_coord(-w)} 0z"
+            )
             top = f"M{format_coord(x)} {format_coord(y + 7)}a{format_coord(w / 2)} 7 0 0 1 {format_coord(w)} 0"
             return render_path(body, "topo-shape") + render_path(top, "topo-shape")
         if self.node.shape == "queue":
@@ -88,11 +94,17 @@ class Box:
             end = f"M{format_coord(self.right - 7)} {format_coord(y)}a7 {tall} 0 0 0 0 {format_coord(h)}"
             return render_path(body, "topo-shape") + render_path(end, "topo-line")
         if self.node.shape == "files":
-            body = f"M{format_coord(x)} {format_coord(y)}h{format_coord(w - 14)}l14 14v{format_coord(h - 14)}h{format_coord(-w)}z"
+            body = (
+                f"M{format_coord(x)} {format_coord(y)}h{format_coord(w - 14)}l14 "
+                f"14v{format_coord(h - 14)}h{format_coord(-w)}z"
+            )
             fold = f"M{format_coord(self.right - 14)} {format_coord(y)}v14h14"
             return render_path(body, "topo-shape") + render_path(fold, "topo-line")
         radius = format_coord(h / 2 if self.node.shape == "pill" else 8)
-        size = f'x="{format_coord(x)}" y="{format_coord(y)}" width="{format_coord(w)}" height="{format_coord(h)}" rx="{radius}"'
+        size = (
+            f'x="{format_coord(x)}" y="{format_coord(y)}" width="{format_coord(w)}" height="{format_coord(h)}" '
+            f'rx="{radius}"'
+        )
         return f'<rect class="topo-shape" {size} fill="none" stroke="currentColor"/>'
 
 
@@ -137,7 +149,8 @@ def build_rounded_path(points: list[Point], radius: float = 6.0) -> str:
         r = min(r_in, r_out)
         near, far = _step_towards((x, y), before, r), _step_towards((x, y), after, r)
         parts.append(
-            f"L{format_coord(near[0])} {format_coord(near[1])}Q{format_coord(x)} {format_coord(y)} {format_coord(far[0])} {format_coord(far[1])}"
+            f"L{format_coord(near[0])} {format_coord(near[1])}Q{format_coord(x)} {format_coord(y)} "
+            f"{format_coord(far[0])} {format_coord(far[1])}"
         )
     parts.append(f"L{format_coord(points[-1][0])} {format_coord(points[-1][1])}")
     return "".join(parts)

@@ -129,7 +129,10 @@ def _place_lifelines(names: list[str], messages: list[Message]) -> dict[str, flo
 
 def _render_lifeline(x: float, name: Text, height: float) -> Iterator[str]:
     half = _measure_half_width(name)
-    box = f'x="{format_coord(x - half)}" y="{format_coord(MARGIN)}" width="{format_coord(half * 2)}" height="{format_coord(HEAD)}" rx="8"'
+    box = (
+        f'x="{format_coord(x - half)}" y="{format_coord(MARGIN)}" width="{format_coord(half * 2)}" '
+        f'height="{format_coord(HEAD)}" rx="8"'
+    )
     line = (
         f'x1="{format_coord(x)}" y1="{format_coord(MARGIN + HEAD)}" x2="{format_coord(x)}" y2="{format_coord(height)}"'
     )
@@ -186,7 +189,10 @@ def _render_note(message: Message, y: float, ends: Point) -> Iterator[str]:
     text = Text(message.text, "topo-label", 12, bold=True)
     x = ends[0] - 30
     width = max(ends[1] - ends[0] + 60, text.width + 24)
-    box = f'x="{format_coord(x)}" y="{format_coord(y + 12)}" width="{format_coord(width)}" height="{format_coord(NOTE)}" rx="6"'
+    box = (
+        f'x="{format_coord(x)}" y="{format_coord(y + 12)}" width="{format_coord(width)}" '
+        f'height="{format_coord(NOTE)}" rx="6"'
+    )
     yield f'<rect class="saga-note" {box} fill="none" stroke="currentColor"/>'
     yield text.at(x + width / 2, y + 12 + NOTE / 2 + 4)
 

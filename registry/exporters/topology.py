@@ -292,7 +292,10 @@ class _Drawing:
     def _render_zones(self) -> Iterator[str]:
         for zone, (left, right) in self.grid.zone_bounds.items():
             width, height = right - left, self.grid.bottom - MARGIN
-            place = f'x="{format_coord(left)}" y="{format_coord(MARGIN)}" width="{format_coord(width)}" height="{format_coord(height)}" rx="12"'
+            place = (
+                f'x="{format_coord(left)}" y="{format_coord(MARGIN)}" width="{format_coord(width)}" '
+                f'height="{format_coord(height)}" rx="12"'
+            )
             title = self._build_zone_title(zone).at(left + 14, MARGIN + 22, width - 28, "start")
             frame = f'<rect class="topo-frame" {place} fill="none" stroke="currentColor"/>'
             yield f'<g class="topo-zone is-{zone}">{frame}{title}</g>'

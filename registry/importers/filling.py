@@ -87,7 +87,9 @@ class DocumentBuilder:
             self.note_taken(line, self.resolve_pointer(target), f"{label}: {strip_markdown(raw)[:200]}")
 
     def read(self, line: int, label: str, raw: str, parser: ValueParser, pointer: str) -> Values | None:
-        """Parse a value of the part at `resolve_pointer`. If it is not understood or ambiguous, report that and return None."""
+        """Parse a value of the part at `pointer`. If it is not understood or ambiguous, report that and return
+        None.
+        """
         question = f"{pointer}.{parser.field}" if isinstance(parser, FieldParser) else pointer
         try:
             values = parser(raw)

@@ -31,8 +31,11 @@ _HIDDEN = re.compile("[\x00\ud800-\udfff]")
 
 
 def read(
-    text: str, filename: str = "", format: str | None = None, options: ImportOptions = ImportOptions()
-) -> ImportResult:  # noqa: A002, B008
+    text: str,
+    filename: str = "",
+    format: str | None = None,  # noqa: A002
+    options: ImportOptions = ImportOptions(),  # noqa: B008
+) -> ImportResult:
     """Read the partial record in `text`, in the given format or the first one that recognizes the text.
 
     Raises InvalidRecord with the position of a syntax error, or if no format recognizes the text.
@@ -71,6 +74,9 @@ def report_hidden_characters(text: str) -> Iterator[Note]:
 def _ensure_readable(text: str) -> str:
     if match := _HIDDEN.search(text):
         line_number, column = text.count("\n", 0, match.start()) + 1, match.start() - text.rfind("\n", 0, match.start())
-        message = f"line {line_number}, column {column}: contains a character that cannot be displayed (U+{ord(match[0]):04X})"
+        message = (
+            f"line {line_number}, column {column}: contains a character that cannot be displayed "
+            f"(U+{ord(match[0]):04X})"
+        )
         raise InvalidRecord([Problem("", message, "Remove it.")])
     return text.removeprefix("\ufeff")

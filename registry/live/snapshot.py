@@ -171,8 +171,8 @@ class Snapshot:
             self.grants[digest] = grant
             if scope_of_row:
                 scope_of_row.grants.append(grant)
-        # Open connections refer to their grant. Keep the grants of removed tokens until `list_ended_grants` has closed these
-        # connections.
+        # Open connections refer to their grant. Keep the grants of removed tokens until `list_ended_grants` has
+        # closed these connections.
         for grant in (*ended_grants, *before.values()):
             grant.ends_at = 0.0
         self.grants |= {digest: grant for digest, grant in before.items() if grant.followers}

@@ -52,7 +52,8 @@ def paginate_search(
 ) -> Page[Row]:
     """Return a page like `paginate`, with only the rows that match a condition whose index is unordered.
 
-    `scan_condition` is the condition for checking a single row, and `index_condition` the same condition in a form that uses the index.
+    `scan_condition` is the condition for checking a single row, and `index_condition` the same condition in a form that
+    uses the index.
 
     Frequent matches are found by checking the next NEARBY rows in order. If these don't fill the page, matches are
     rare, and the index of the condition is searched and its result sorted. PostgreSQL doesn't choose between the two,

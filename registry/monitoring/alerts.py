@@ -162,7 +162,8 @@ def _build_alert(subject: Subject, metric: Metric, name: str) -> Alert | Omissio
     meaning = f"{signal.title or name} {condition} {threshold_text}"
     return Alert(
         signal.alert, name, signal, is_histogram, condition, threshold, for_seconds, metric.severity or "medium",
-        f"{_build_value_expression(subject, name, signal, is_histogram=is_histogram)} {SIGNS[condition]} {format_decimal(threshold)}",
+        f"{_build_value_expression(subject, name, signal, is_histogram=is_histogram)} {SIGNS[condition]} "
+        f"{format_decimal(threshold)}",
         meaning + (f" for {format_duration(metric.lasting)}" if metric.lasting and for_seconds else ""),
     )  # fmt: skip
 

@@ -98,7 +98,8 @@ SIGNALS = {
     ),
     "latency_p99_ms": Signal(
         "IntegrationLatency", "latency p99", "ms",
-        (("ms", _UNIT_FACTOR), ("milliseconds", _UNIT_FACTOR), ("", _UNIT_FACTOR), ("s", Decimal(1000)), ("seconds", Decimal(1000))),
+        (("ms", _UNIT_FACTOR), ("milliseconds", _UNIT_FACTOR), ("", _UNIT_FACTOR),
+         ("s", Decimal(1000)), ("seconds", Decimal(1000))),
         frozenset({"latency", "p99", "slow", "slower", "duration"}),
         _build_latency_query,
         is_measured=True, minimum=Decimal(MIN_BUCKET_MS), most=Decimal(MAX_BUCKET_MS),

@@ -216,7 +216,8 @@ def _build_retries_remark(call: Call, environment: str, worst: WorstChain, *, is
     last = worst.calls[-1].provider
     return Remark(
         call.field("attempts", environment),
-        f"{factors} = {qualifier}{worst.product:,} calls reach {last} at worst{_format_env(environment)}: {format_route(worst.calls)}.",
+        f"{factors} = {qualifier}{worst.product:,} calls reach {last} at worst{_format_env(environment)}: "
+        f"{format_route(worst.calls)}.",
         f"Retry in only one place of a chain. Without retries here, {worst.product // attempts:,} calls reach {last}.",
         worst.calls,
         format_route(worst.calls),
@@ -245,7 +246,8 @@ def check_chain_budget(landscape: Landscape, facts: Facts) -> Iterator[Remark]:
             slow_call = chain[-1]
             yield Remark(
                 call.field("total_ms", environment),
-                f"The call ends after {timeout_ms:,} ms{_format_env(environment)}, but {slow_call.consumer} may take {duration_ms:,} ms for "
+                f"The call ends after {timeout_ms:,} ms{_format_env(environment)}, but {slow_call.consumer} "
+                f"may take {duration_ms:,} ms for "
                 f"its call of {slow_call.provider}: {format_route(chain)}.",
                 f"Raise the timeout above {duration_ms:,} ms, or shorten the calls of {slow_call.owner.slug}.",
                 chain,
@@ -287,7 +289,8 @@ def check_chain_impatient(landscape: Landscape, facts: Facts) -> Iterator[Remark
             )
             yield Remark(
                 call.field("total_ms", environment),
-                f"This call may take {duration_ms:,} ms{_format_env(environment)}, but {route[0].consumer} waits {timeout_ms:,} ms for "
+                f"This call may take {duration_ms:,} ms{_format_env(environment)}, but {route[0].consumer} "
+                f"waits {timeout_ms:,} ms for "
                 f"{route[0].provider}{suffix}: {format_route(route)}.",
                 f"Use less than {timeout_ms:,} ms, or agree on a longer timeout with {route[0].owner.slug}.",
                 (*route, *(chain[0] for _, chain in callers[1:])),
@@ -339,7 +342,8 @@ def check_critical_on_low(landscape: Landscape, facts: Facts) -> Iterator[Remark
         weak = chain[-1].owner
         yield Remark(
             "overview.criticality",
-            f"This is {facts.owner.criticality}, but depends on {weak.slug}, which is {weak.criticality}: {format_route(chain)}.",
+            f"This is {facts.owner.criticality}, but depends on {weak.slug}, which is {weak.criticality}: "
+            f"{format_route(chain)}.",
             f"Raise the criticality of {weak.slug}, or make sure this integration works while it is down.",
             chain,
             format_route(chain),

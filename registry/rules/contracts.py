@@ -387,7 +387,8 @@ def check_refresh_impossible(place: Place[Contract]) -> RuleResults:
         if row.action == "refresh_credentials_and_retry_once":
             yield (
                 "errors",
-                f"{row.status} refreshes credentials; {labels.format_choice(kind)} has no credentials that can be refreshed.",
+                f"{row.status} refreshes credentials; {labels.format_choice(kind)} has no credentials that "
+                "can be refreshed.",
                 "Use “alert and stop”.",
             )
 

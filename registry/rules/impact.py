@@ -94,7 +94,8 @@ def _assess_chains(
         return
     last, first = chain.calls[-1].provider, chain.calls[0].consumer
     yield Impact(
-        f"One call that {first} makes can become {qualifier}{new_count:,} of {last}{suffix}, {_format_previous_count(old_count)}: "
+        f"One call that {first} makes can become {qualifier}{new_count:,} of {last}{suffix}, "
+        f"{_format_previous_count(old_count)}: "
         f"{format_route(chain.calls)}.",
         _judge(old_count, new_count),
         _list_related_places(chain.calls, (old, new)),

@@ -23,7 +23,8 @@ def check_burst_below_rate(place: Place[RateLimit]) -> RuleResults:
         if max_per_minute < limit.requests_per_minute:
             yield (
                 "burst_per_second",
-                f"{limit.burst_per_second:,} a second are {max_per_minute:,} a minute, below {limit.requests_per_minute:,}.",
+                f"{limit.burst_per_second:,} a second are {max_per_minute:,} a minute, below "
+                f"{limit.requests_per_minute:,}.",
                 f"Use {-(-limit.requests_per_minute // 60):,} or more.",
             )
 
@@ -60,7 +61,8 @@ def check_quota_unreachable(place: Place[RateLimit]) -> RuleResults:
         if limit.daily_quota > max_per_day:
             yield (
                 "daily_quota",
-                f"{limit.requests_per_minute:,} a minute are {max_per_day:,} a day; the quota is {limit.daily_quota:,}.",
+                f"{limit.requests_per_minute:,} a minute are {max_per_day:,} a day; the quota is "
+                f"{limit.daily_quota:,}.",
                 f"Use less than {max_per_day:,}, or leave the quota out.",
             )
 

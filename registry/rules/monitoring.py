@@ -143,7 +143,8 @@ def check_circuit_alert_never(place: Place[Metric]) -> RuleResults:
     if re.search(r"circuit|breaker", metric.name or "", re.IGNORECASE) and to_seconds(metric.lasting) > longest:
         yield (
             "lasting",
-            f"The alert waits for {format_duration(metric.lasting)}, but a breaker is open for {longest:,} s at a time.",
+            f"The alert waits for {format_duration(metric.lasting)}, but a breaker is open for {longest:,} s "
+            "at a time.",
             f"For alerts of your own, use {longest:,} s or less.",
         )
 

@@ -41,7 +41,8 @@ def check_delays_count(place: Place[Retry]) -> RuleResults:
     if retry.strategy == "explicit" and retry.max_retries is not None and len(retry.delays_ms) != retry.max_retries:
         yield (
             "delays_ms",
-            f"{format_count(len(retry.delays_ms), 'delay', 'delays')} for {format_count(retry.max_retries, 'retry', 'retries')}.",
+            f"{format_count(len(retry.delays_ms), 'delay', 'delays')} for "
+            f"{format_count(retry.max_retries, 'retry', 'retries')}.",
             f"List {retry.max_retries}, or set max retries to {len(retry.delays_ms)}.",
         )
 

@@ -80,7 +80,8 @@ def check_dead_letter_retention(place: Place[Topic]) -> RuleResults:
     if to_seconds(target.retention) <= to_seconds(place.part.retention):
         yield (
             "dead_letter",
-            f"{target.name} keeps {format_duration(target.retention)}, this topic {format_duration(place.part.retention)}.",
+            f"{target.name} keeps {format_duration(target.retention)}, this topic "
+            f"{format_duration(place.part.retention)}.",
             "Keep dead letters longer than messages.",
         )
 
@@ -148,7 +149,8 @@ def check_retention_below_rto(place: Place[Topic]) -> RuleResults:
     if rto is not None and retention is not None and to_seconds(retention) < to_seconds(rto):
         yield (
             "retention",
-            f"Messages are kept for {format_duration(retention)}, but the integration may be down for {format_duration(rto)}.",
+            f"Messages are kept for {format_duration(retention)}, but the integration may be down for "
+            f"{format_duration(rto)}.",
             "Keep them for longer than the RTO.",
         )
 

@@ -28,7 +28,8 @@ _OWN_INTEGRATIONS = """
     UNION ALL SELECT id FROM public.registry_integration WHERE created_by_id = {person} AND in_force_id IS NULL
 """
 SETS = f"""
-    scope_integration AS MATERIALIZED (SELECT id, slug FROM public.registry_integration WHERE id IN ({_OWN_INTEGRATIONS})),
+    scope_integration AS MATERIALIZED (
+        SELECT id, slug FROM public.registry_integration WHERE id IN ({_OWN_INTEGRATIONS})),
     scope_party AS MATERIALIZED (
         SELECT DISTINCT system_slug, team_slug FROM public.registry_indexedparty WHERE revision_id IN (
             SELECT id FROM public.registry_revision WHERE integration_id IN (SELECT id FROM scope_integration))),

@@ -248,7 +248,8 @@ def print_introduction(options: argparse.Namespace, *, has_loyalty: bool) -> Non
     print(f"{options.count} consumers call {options.contract} of {options.integration}. Ctrl-C ends them.", flush=True)
     if options.provider is None:
         print(
-            f"Break the provider on its page, {provider_url} , or: curl -d as=500 {provider_url}behave  (as=well fixes it)"
+            f"Break the provider on its page, {provider_url} , or: curl -d as=500 {provider_url}behave  "
+            "(as=well fixes it)"
         )
     if has_loyalty:
         page = f"http://127.0.0.1:{options.loyalty_port}/"

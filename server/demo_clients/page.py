@@ -83,7 +83,8 @@ class Handler(BaseHTTPRequestHandler):
     def page(self) -> str:
         mode, modes = self.behaviour.mode, self.behaviour.modes
         buttons = "".join(
-            f'<button name="as" value="{name}" aria-pressed="{str(name == mode).lower()}">{html.escape(description)}</button>'
+            f'<button name="as" value="{name}" '
+            f'aria-pressed="{str(name == mode).lower()}">{html.escape(description)}</button>'
             for name, description in modes.items()
         )
         summary = self.behaviour.summarize()

@@ -239,12 +239,12 @@ class SettingsProtocol(HttpToolsProtocol):
         except access.BadQuery:
             return False
         if request.authorization is None:
-            return self._refuse(request, "token-needed", access.TOKEN_MISSING)
+            return self._refuse(request, "token-needed", access.MISSING_CREDENTIAL)
         grant = access.find_grant(state.snapshot, request.authorization)
         if grant is None or grant.ends_at <= state.now:
             return self._handle_unknown_token(request, is_known=grant is not None, is_last=is_last)
         if grant.scope is None:
-            return self._refuse(request, "not-allowed", access.PERSONAL_TOKEN, fix=access.PERSONAL_TOKEN_FIX)
+            return self._refuse(request, "not-allowed", access.NOT_A_SERVICE_MESSAGE, fix=access.NOT_A_SERVICE_FIX)
         grant.was_used = True
         counter = state.snapshot.numbers.get(grant.scope.environment, 0)
         if request.path == access.STREAM_PATH:
@@ -302,9 +302,9 @@ class SettingsProtocol(HttpToolsProtocol):
     def _handle_unknown_token(self, request: SettingsRequest, *, is_known: bool, is_last: bool) -> bool:
         """Query the database before refusing an unknown token, since it may be new."""
         if not is_known and (self.state.stale_seconds or (is_last and not self._has_rechecked())):
-            return self._refuse(request, "not-ready", access.TOKEN_UNCHECKED)
+            return self._refuse(request, "not-ready", access.UNCHECKED_CREDENTIAL)
         if is_last or self.state.stale_seconds:
-            return self._refuse(request, "token-needed", access.TOKEN_INVALID)
+            return self._refuse(request, "token-needed", access.INVALID_CREDENTIAL)
         return self._await_recheck(request)
 
     def _await_recheck(self, request: SettingsRequest) -> bool:
@@ -425,4 +425,4 @@ REFUSALS = {
 
 def bind_protocol(state: FrontState) -> type[SettingsProtocol]:
     """Return the protocol class bound to this desk."""
-    return type("DeskProtocol", (SettingsProtocol,), {"desk": state})
+    return type("FrontProtocol", (SettingsProtocol,), {"state": state})

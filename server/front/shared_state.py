@@ -98,7 +98,7 @@ class FrontState:
         self.spread_s = min(MAX_SPREAD_S, self.followers * SPREAD_PER_FOLLOWER_S)
 
     def recheck(self, callback: Callable[[], None]) -> int:
-        """Call `callback` after the next query of the database, or after a timeout. Returns the number of that query."""
+        """Call `callback` after the next query of the database, or after a timeout. Return that query's number."""
         turn = self.feed.turn + 1
         self.rechecks.append((turn, self.now + RECHECK_WITHIN_S, callback))
         self.feed.wake()

@@ -263,7 +263,9 @@ class Kafka(LogBroker, Broker):
     def _read(
         self, start: dict[int, int], ends: dict[int, int], limit: int, new_offsets: dict[int, int]
     ) -> list[BrokerMessage]:
-        """Read up to `limit` messages from `start`, or until the messages from the `new_offsets` offsets on reach MAX_BYTES."""
+        """Read up to `limit` messages from `start`, or until the messages from the `new_offsets` offsets on reach
+        MAX_BYTES.
+        """
         if not ends:
             return []
         self.consumer.assign(

@@ -41,7 +41,7 @@ from .base import (
     to_text,
 )
 
-Result = TypeVar("Answer")
+Result = TypeVar("Result")
 MESSAGE_ID = "Nats-Msg-Id"
 REGISTRY_HEADER_PREFIX = "nats:"
 """The prefix of headers that the registry adds to a message it found. Clients can't send such names."""

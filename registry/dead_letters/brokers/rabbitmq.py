@@ -148,7 +148,7 @@ class RabbitMQ(Broker):
         )
 
     def _read(self, start: int | str, limit: int, *, last_seen: int = -1) -> list[BrokerMessage]:
-        """Read up to `limit` messages from `start`, or until the bodies after the offset `last_seen` reach MAX_BYTES."""
+        """Read up to `limit` messages from `start`, or until the bodies after offset `last_seen` reach MAX_BYTES."""
         batch, size = list[BrokerMessage](), 0
         with closing(self._iter_stream(start, limit)) as messages:
             for message in messages:

@@ -77,7 +77,10 @@ class Route:
         """Why nothing may be sent, or "". Message headers never choose the destination."""
         source, environment_name = self.source, self.source.broker.environment.name
         if self.release is None:
-            return f"Nothing of {source.integration.name} is served in {environment_name}, so no design names {source.topic}."
+            return (
+                f"Nothing of {source.integration.name} is served in {environment_name}, so no design names "
+                f"{source.topic}."
+            )
         if self.topic is None:
             return f"The design in force in {environment_name} no longer names {source.topic}."
         if not (source.is_active and source.broker.is_active):
@@ -156,7 +159,10 @@ class Route:
             count = sum(breaker.instances for breaker in states if breaker.state in OPEN)
             if count:
                 total = sum(breaker.instances for breaker in states)
-                return f"The breaker of {contract} is open in {count} of {total} {'instance' if total == 1 else 'instances'}."
+                return (
+                    f"The breaker of {contract} is open in {count} of {total} "
+                    f"{'instance' if total == 1 else 'instances'}."
+                )
         return ""
 
     @property

@@ -157,7 +157,10 @@ def _render_frames(graph: Graph, layout: Layout) -> Iterator[str]:
     for name, (left, top, right, bottom) in layout.groups.items():
         team = _list_teams(graph)[int(name[1:])]
         title = _build_team_title(graph, team)
-        place = f'x="{format_coord(left)}" y="{format_coord(top)}" width="{format_coord(right - left)}" height="{format_coord(bottom - top)}"'
+        place = (
+            f'x="{format_coord(left)}" y="{format_coord(top)}" width="{format_coord(right - left)}" '
+            f'height="{format_coord(bottom - top)}"'
+        )
         frame = f'<rect class="topo-frame" {place} rx="10" fill="none" stroke="currentColor"/>'
         yield f'<g class="topo-zone">{frame}{title.at(left + 12, top + 19, right - left - 24, "start")}</g>'
 
@@ -175,7 +178,8 @@ def _render_bars(level: str, box: Box) -> str:
         return ""
     x, bottom = box.center[0] - box.node.texts[1].width / 2 - 20, box.center[1] + LINE / 2 + 4.5
     bars = (
-        f'<rect x="{format_coord(x + index * 4)}" y="{format_coord(bottom - height)}" width="3" height="{format_coord(height)}" '
+        f'<rect x="{format_coord(x + index * 4)}" y="{format_coord(bottom - height)}" width="3" '
+        f'height="{format_coord(height)}" '
         f'fill="currentColor" opacity="{1 if index <= LEVELS.index(level) else 0.25}"/>'
         for index, height in enumerate((2.5, 4.5, 6.5, 8.5))
     )

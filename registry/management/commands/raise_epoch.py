@@ -37,5 +37,6 @@ class Command(BaseCommand):
         if redrives:
             self.stdout.write(
                 f"{format_count(redrives, 'redrive is', 'redrives are')} paused, and no one knows whether"
-                f" {format_count(letters, 'message was', 'messages were')} sent since the backup; people on call decide."
+                f" {format_count(letters, 'message was', 'messages were')} sent since the backup; people on "
+                "call decide."
             )

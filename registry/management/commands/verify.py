@@ -68,6 +68,7 @@ class Command(BaseCommand):
         versions = format_count(len(hashes), "version")
         if bad_hashes:
             raise CommandError(
-                f"{len(bad_hashes)} of {versions} {'differs' if len(bad_hashes) == 1 else 'differ'} from what was signed."
+                f"{len(bad_hashes)} of {versions} {'differs' if len(bad_hashes) == 1 else 'differ'} from what "
+                "was signed."
             )
         self.stdout.write(f"{versions}, all unchanged since they were signed.")

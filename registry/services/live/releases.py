@@ -27,8 +27,8 @@ def publish(
 ) -> Release:
     """Release the settings of an approved version in an environment.
 
-    `seen_release` is the number of the release the user saw in force, or 0 for none. If another one is in force, the call
-    fails.
+    `seen_release` is the number of the release the user saw in force, or 0 for none. If another one is in force, the
+    call fails.
     """
     permissions.require_releaser(by)
     reason = clean_remark("reason", reason)

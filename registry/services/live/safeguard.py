@@ -117,9 +117,9 @@ def _roll_back(alert: Alert) -> Release | None:
         return None
     releases.require_not_retired(alert.integration)
     by = suspicion.release.released_by
-    reason = f"{alert.name} started {suspicion.count_minutes_until(alert)} minutes after release {suspicion.release.number}."[
-        :500
-    ]
+    reason = (
+        f"{alert.name} started {suspicion.count_minutes_until(alert)} minutes after release {suspicion.release.number}."
+    )[:500]
     revision = suspicion.before.revision
     revision.integration = alert.integration
     return releases.return_to(

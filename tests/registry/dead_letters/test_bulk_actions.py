@@ -168,7 +168,7 @@ def test_it_stops_where_a_batch_is_refused_and_says_how_far_it_came(
     def archived(source: DeadLetterSource, keys: list[int], **given: Any) -> int:
         done = archive(source, keys, **given)
         actions.park(source, rows(source, state="open").values_list("pk", flat=True), reason="Mine", by=oncall)
-        archive(source, rows(source, state="parked").values_list("pk", flat=True), why="Mine", by=oncall)
+        archive(source, rows(source, state="parked").values_list("pk", flat=True), reason="Mine", by=oncall)
         return done
 
     monkeypatch.setattr(actions, "archive", archived)

@@ -95,7 +95,7 @@ def test_an_address_says_no_more_than_is_checked(production: Environment, ada: P
         connections.open(kept, "dead"),
     ):
         pytest.fail("It was opened.")
-    tried = connections.test_connection(kept, "dead", by=ada)
+    tried = connections.check_connection(kept, "dead", by=ada)
     assert (tried.is_reached, what in tried.words) == (False, True)
 
 
@@ -153,7 +153,7 @@ def test_a_client_that_fails_otherwise_is_an_answer_too(
     assert str(refused.value) == "The client of Redis Streams fails with ValueError. See the log for details."
     assert "ValueError while connecting to" in caplog.text
     assert "horse" not in caplog.text
-    assert not connections.test_connection(broker, "dead", by=ada).is_reached
+    assert not connections.check_connection(broker, "dead", by=ada).is_reached
 
 
 def test_what_fails_while_a_place_is_held_is_left_as_it_is(production: Environment) -> None:

@@ -1,6 +1,7 @@
 """The landscape map: its content, the affected systems, and a correct SVG for any system names."""
 
 from itertools import combinations
+from typing import Any
 from xml.etree import ElementTree
 
 import pytest
@@ -155,10 +156,10 @@ def test_teams_are_drawn_with_how_often_they_use_each_other() -> None:
 # The picture
 
 
-def picture(graph: Graph, **more: object) -> str:
+def picture(graph: Graph, **more: Any) -> str:
     return render_landscape_svg(
         graph, Layout.read(arrange(build_layout_request(graph))), address=lambda of: "/x/", **more
-    )  # type: ignore[arg-type]
+    )
 
 
 def test_the_same_map_is_always_arranged_in_the_same_way() -> None:

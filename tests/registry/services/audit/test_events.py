@@ -102,7 +102,8 @@ def test_a_last_event_that_was_replaced_is_found(told: Integration, without_trig
     event = Event.objects.get(chain="orders-to-payments", sequence=4)
     event.subject = "forged"
     without_triggers(
-        f"UPDATE registry_event SET subject = 'forged', hash = '{events.compute_event_hash(event)}' WHERE id = {event.pk}"
+        f"UPDATE registry_event SET subject = 'forged', hash = '{events.compute_event_hash(event)}' WHERE id "
+        f"= {event.pk}"
     )
     assert faults() == [(4, "is not the last event recorded for this chain")]
 
