@@ -11,30 +11,30 @@ import httpx
 
 def main() -> None:
     print(json.dumps({"sdk": "naive", "can": ["credentials", "context", "events", "public_keys"]}), flush=True)
-    held: dict[str, Any] = {}
+    settings: dict[str, Any] = {}
     for line in sys.stdin:
-        asked = json.loads(line)
-        print(json.dumps({"ok": answer(asked, held)}), flush=True)
+        command = json.loads(line)
+        print(json.dumps({"ok": handle(command, settings)}), flush=True)
 
 
-def answer(asked: dict[str, Any], held: dict[str, Any]) -> dict[str, Any]:
-    if asked["do"] == "start":
-        headers = {"Authorization": f"Bearer {asked['token']}"}
-        held.clear()
+def handle(command: dict[str, Any], settings: dict[str, Any]) -> dict[str, Any]:
+    if command["do"] == "start":
+        headers = {"Authorization": f"Bearer {command['token']}"}
+        settings.clear()
         try:
-            held |= httpx.get(f"{asked['url']}/api/v1/settings/{asked['integration']}", headers=headers).json()
+            settings |= httpx.get(f"{command['url']}/api/v1/settings/{command['integration']}", headers=headers).json()
         except httpx.HTTPError:
-            held.clear()
-    if asked["do"] == "call":
+            settings.clear()
+    if command["do"] == "call":
         try:
-            url = held["contracts"]["payments-api"]["endpoint"] + asked["path"]
-            response = httpx.request(asked["method"], url, headers=asked.get("headers"), timeout=2)
+            url = settings["contracts"]["payments-api"]["endpoint"] + command["path"]
+            response = httpx.request(command["method"], url, headers=command.get("headers"), timeout=2)
         except (httpx.HTTPError, KeyError):
             return {"error": "network"}
         return {"status": response.status_code}
-    if asked["do"] == "state":
-        return {"release": held.get("release"), "breakers": {}}
-    return {"result": "done"} if asked["do"] == "process" else {}
+    if command["do"] == "state":
+        return {"release": settings.get("release"), "breakers": {}}
+    return {"result": "done"} if command["do"] == "process" else {}
 
 
 if __name__ == "__main__":

@@ -58,45 +58,45 @@ class Harness:
         self.database.execute(schema())
         self.database.commit()
 
-    def start(self, asked: dict[str, Any]) -> dict[str, Any]:
+    def start(self, command: dict[str, Any]) -> dict[str, Any]:
         self.stop({})
-        self.face = asked.get("face", "sync")
-        files = asked.get("tls")
+        self.face = command.get("face", "sync")
+        files = command.get("tls")
         tls = {"verify": files["certificate"], "cert": (files["certificate"], files["key"])} if files else {}
         try:
             self.registry = Registry(
-                asked["url"],
-                Path(asked["token_file"]) if "token_file" in asked else asked["token"],
-                cache_dir=asked["cache_dir"],
-                bootstrap_dir=asked.get("bootstrap_dir"),
-                instance=asked["instance"],
-                public_keys=asked.get("public_keys"),
-                proxy=asked.get("registry_proxy"),
-                clock=(lambda: self.skipped_s) if asked.get("clock") else time.monotonic,
+                command["url"],
+                Path(command["token_file"]) if "token_file" in command else command["token"],
+                cache_dir=command["cache_dir"],
+                bootstrap_dir=command.get("bootstrap_dir"),
+                instance=command["instance"],
+                public_keys=command.get("public_keys"),
+                proxy=command.get("registry_proxy"),
+                clock=(lambda: self.skipped_s) if command.get("clock") else time.monotonic,
                 **tls,
             )
-        except (ValueError, RuntimeWarning) as problem:
-            return {"invalid": str(problem)}
-        self.integration = self.registry.integration(asked["integration"], wait_s=asked.get("wait_s", 2.0))
+        except (ValueError, RuntimeWarning) as error:
+            return {"invalid": str(error)}
+        self.integration = self.registry.integration(command["integration"], wait_s=command.get("wait_s", 2.0))
         self.changes = []
         self.integration.on_change(lambda old, new: 1 / 0)
         self.integration.on_change(lambda old, new: self.changes.append((old and old.release, new.release)))
-        tokens = iter(asked.get("credentials", ()))
-        credentials = BearerToken(lambda: next(tokens)) if "credentials" in asked else None
+        tokens = iter(command.get("credentials", ()))
+        credentials = BearerToken(lambda: next(tokens)) if "credentials" in command else None
         make = self.integration.async_http if self.face == "async" else self.integration.http
-        options: dict[str, Any] = {"proxy": asked.get("provider_proxy"), **tls}
-        if "redirects" in asked:
-            options["follow_redirects"] = asked["redirects"] == "follow"
+        options: dict[str, Any] = {"proxy": command.get("provider_proxy"), **tls}
+        if "redirects" in command:
+            options["follow_redirects"] = command["redirects"] == "follow"
         self.client = make("payments-api", credentials=credentials, **options)
         return {}
 
-    def skip(self, asked: dict[str, Any]) -> dict[str, Any]:
+    def skip(self, command: dict[str, Any]) -> dict[str, Any]:
         assert self.registry
-        self.skipped_s += asked["seconds"]
+        self.skipped_s += command["seconds"]
         self.registry.turn()
         return {}
 
-    def stop(self, asked: dict[str, Any]) -> dict[str, Any]:
+    def stop(self, command: dict[str, Any]) -> dict[str, Any]:
         if self.client is not None:
             self.loop.run_until_complete(self.client.aclose()) if self.face == "async" else self.client.close()
         if self.registry is not None:
@@ -104,11 +104,11 @@ class Harness:
         self.registry = self.client = None
         return {}
 
-    def call(self, asked: dict[str, Any]) -> dict[str, Any]:
-        context = asked.get("context", {})
+    def call(self, command: dict[str, Any]) -> dict[str, Any]:
+        context = command.get("context", {})
         try:
             with tracing(request_id=context.get("request_id"), traceparent=context.get("traceparent")):
-                response = self.sent(asked)
+                response = self.sent(command)
         except CircuitOpen:
             return {"error": "circuit_open"}
         except (LimitReached, TimeoutError):
@@ -119,37 +119,37 @@ class Harness:
             return {"error": "timeout"}
         except httpx.TransportError:
             return {"error": "network"}
-        except NoSettings as problem:
-            return {"error": "no_settings", "message": str(problem)}
+        except NoSettings as error:
+            return {"error": "no_settings", "message": str(error)}
         return {"status": response.status_code, "body": response.text}
 
-    def sent(self, asked: dict[str, Any]) -> httpx.Response:
-        made = self.client.request(asked["method"], asked["path"], headers=asked.get("headers"))
-        response: httpx.Response = self.loop.run_until_complete(made) if self.face == "async" else made
+    def sent(self, command: dict[str, Any]) -> httpx.Response:
+        pending = self.client.request(command["method"], command["path"], headers=command.get("headers"))
+        response: httpx.Response = self.loop.run_until_complete(pending) if self.face == "async" else pending
         return response
 
-    def state(self, asked: dict[str, Any]) -> dict[str, Any]:
-        told = self.integration.report()
-        breakers = {name: each["state"] for name, each in told["breakers"].items()}
-        return {"release": told["release"], "changes": self.changes, "breakers": breakers}
+    def state(self, command: dict[str, Any]) -> dict[str, Any]:
+        report = self.integration.report()
+        breakers = {name: breaker["state"] for name, breaker in report["breakers"].items()}
+        return {"release": report["release"], "changes": self.changes, "breakers": breakers}
 
-    def resolved(self, asked: dict[str, Any]) -> dict[str, Any]:
-        self.integration.resolved(asked["attempt"])
+    def resolved(self, command: dict[str, Any]) -> dict[str, Any]:
+        self.integration.resolved(command["attempt"])
         return {}
 
-    def process(self, asked: dict[str, Any]) -> dict[str, Any]:
+    def process(self, command: dict[str, Any]) -> dict[str, Any]:
         def effect(cursor: Any) -> None:
-            if asked.get("fail"):
+            if command.get("fail"):
                 raise RuntimeError("asked to fail")
-            if asked.get("roll_back"):
+            if command.get("roll_back"):
                 self.database.rollback()
 
-        if "window_s" in asked:
-            forget(self.database, timedelta(seconds=asked["window_s"]))
+        if "window_s" in command:
+            forget(self.database, timedelta(seconds=command["window_s"]))
         try:
             return {
                 "result": process_once(
-                    self.database, asked["event_id"], asked["group"], effect, source=asked.get("source")
+                    self.database, command["event_id"], command["group"], effect, source=command.get("source")
                 )
             }
         except RuntimeError:
@@ -162,11 +162,11 @@ def main() -> None:
     harness = Harness()
     print(json.dumps({"sdk": f"Python {__version__}", "can": CAN}), flush=True)
     for line in sys.stdin:
-        asked = json.loads(line)
+        command = json.loads(line)
         try:
-            answer = {"ok": getattr(harness, asked["do"])(asked)}
-        except Exception as problem:
-            answer = {"failed": repr(problem)}
+            answer = {"ok": getattr(harness, command["do"])(command)}
+        except Exception as error:
+            answer = {"failed": repr(error)}
         print(json.dumps(answer), flush=True)
 
 

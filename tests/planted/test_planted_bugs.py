@@ -200,7 +200,7 @@ BUGS = {
         f"{SDK}/store.py",
         """temporary = self.folder / f".{path.stem}.{os.getpid()}.{threading.get_ident()}.tmp\"""",
         "temporary = path",
-        (f"{ITS_TESTS}/test_sdk_store.py::test_it_survives_being_killed_at_any_moment_of_a_write",),
+        (f"{ITS_TESTS}/test_sdk_store.py::test_file_survives_a_kill_during_a_write",),
     ),
     "settings that nobody signed": Bug(
         f"{SDK}/acceptance.py",

@@ -42,7 +42,7 @@ def told(integration: Integration) -> str:
 def test_provider_returns_500_and_the_breaker_opens_after_the_threshold(
     obeyed: Integration, provider: Provider, change: Change, holds: Holds
 ) -> None:
-    provider.usual = Reply(500)
+    provider.default_reply = Reply(500)
     with obeyed.http("payments-api") as client:
         for _ in range(3):
             assert client.post("payments").status_code == 500
@@ -55,10 +55,10 @@ def test_provider_returns_500_and_the_breaker_opens_after_the_threshold(
 
         holds(change(circuit_breaker={"open_seconds": 1, "minimum_calls": 2}))
         wait_until(lambda: told(obeyed) == "half_open", 1.5)
-        provider.usual = Reply(201)
+        provider.default_reply = Reply(201)
         assert client.post("payments").status_code == 201
         assert told(obeyed) == "closed"
-        provider.usual = Reply(500)
+        provider.default_reply = Reply(500)
         client.post("payments")
         assert told(obeyed) == "open" and len(provider.seen) == 13, "now two are enough"
         wait_until(lambda: reported_breaker(obeyed) == "open")
@@ -77,7 +77,7 @@ def test_provider_times_out_and_the_retry_policy_kicks_in(
 
         holds(change(retry={"max_retries": 0}))
         provider.forget()
-        provider.usual = Reply(after_s=1)
+        provider.default_reply = Reply(after_s=1)
         with pytest.raises(httpx.ReadTimeout):
             client.post("payments")
         assert len(provider.seen) == 1

@@ -14,7 +14,7 @@ from pathlib import Path
 from typing import Any
 
 from .cases import CASES, Bench, Case
-from .harness import Harness, HarnessFailed
+from .harness import Harness, HarnessError
 from .provider import Provider
 from .registry import Registry
 
@@ -38,7 +38,7 @@ def run(command: list[str], cases: list[Case], options: dict[str, Any], *, jobs:
         started.append(harness)
         return harness
 
-    def one(case: Case) -> Result:
+    def run_on_free_harness(case: Case) -> Result:
         harness = free.get()
         result = run_one(case, harness, options)
         if "the harness" in result.problem:  # its state is unknown after a failure
@@ -50,10 +50,10 @@ def run(command: list[str], cases: list[Case], options: dict[str, Any], *, jobs:
         for _ in range(jobs):
             free.put(start())
         with ThreadPoolExecutor(jobs) as pool:
-            yield from pool.map(one, cases)
+            yield from pool.map(run_on_free_harness, cases)
     finally:
-        for each in started:
-            each.close()
+        for harness in started:
+            harness.close()
 
 
 def run_one(case: Case, harness: Harness, options: dict[str, Any]) -> Result:
@@ -62,24 +62,24 @@ def run_one(case: Case, harness: Harness, options: dict[str, Any]) -> Result:
     with Registry() as registry, Provider() as provider, tempfile.TemporaryDirectory() as folder:
         try:
             case.run(Bench(registry, provider, harness, Path(folder), options))
-        except (AssertionError, LookupError, ValueError) as problem:
-            return Result(case, problem=_where(problem))
-        except HarnessFailed as problem:
-            return Result(case, problem=f"the harness: {problem}")
+        except (AssertionError, LookupError, ValueError) as error:
+            return Result(case, problem=_describe_failure(error))
+        except HarnessError as error:
+            return Result(case, problem=f"the harness: {error}")
         finally:
             # The SDK may still write into the folder while it is removed.
-            with suppress(HarnessFailed):
+            with suppress(HarnessError):
                 harness.ask("stop")
     return Result(case)
 
 
-def _where(problem: Exception) -> str:
-    frames = traceback.extract_tb(problem.__traceback__)
-    frame = next((each for each in frames if Path(each.filename).parent.name == "cases"), frames[-1])
-    return f"{Path(frame.filename).name}, line {frame.lineno}: {type(problem).__name__} {problem}".strip()
+def _describe_failure(error: Exception) -> str:
+    frames = traceback.extract_tb(error.__traceback__)
+    frame = next((candidate for candidate in frames if Path(candidate.filename).parent.name == "cases"), frames[-1])
+    return f"{Path(frame.filename).name}, line {frame.lineno}: {type(error).__name__} {error}".strip()
 
 
-def tell(result: Result) -> None:
+def print_result(result: Result) -> None:
     mark = "skipped" if result.skipped else "FAILED" if result.problem else "ok"
     print(f"{mark:<8} {result.case.about:<9} {result.case.name}", flush=True)
     if result.skipped or result.problem:
@@ -94,18 +94,18 @@ def main() -> int:
     parser.add_argument("--option", action="append", default=[], help="name=value, handed to the harness at each start")
     parser.add_argument("--jobs", type=int, default=4, help="how many cases at once")
     parser.add_argument("command", nargs="+", help="how the harness is started")
-    given = parser.parse_args()
-    options = dict(each.split("=", 1) for each in given.option)
-    cases = [each for each in CASES if not given.only or given.only == each.about or given.only in each.name]
-    began = time.monotonic()
+    args = parser.parse_args()
+    options = dict(option.split("=", 1) for option in args.option)
+    cases = [case for case in CASES if not args.only or args.only == case.about or args.only in case.name]
+    started = time.monotonic()
     results = []
-    for each in run(given.command, cases, options, jobs=given.jobs):
-        tell(each)
-        results.append(each)
-    failed = sum(bool(each.problem) for each in results)
-    skipped = sum(bool(each.skipped) for each in results)
+    for result in run(args.command, cases, options, jobs=args.jobs):
+        print_result(result)
+        results.append(result)
+    failed = sum(bool(result.problem) for result in results)
+    skipped = sum(bool(result.skipped) for result in results)
     passed = len(results) - failed - skipped
-    print(f"\n{passed} passed, {failed} failed, {skipped} skipped in {time.monotonic() - began:.0f} s")
+    print(f"\n{passed} passed, {failed} failed, {skipped} skipped in {time.monotonic() - started:.0f} s")
     return 1 if failed or not results else 0
 
 

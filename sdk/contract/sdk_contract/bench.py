@@ -56,7 +56,7 @@ class Bench:
     def state(self) -> dict[str, Any]:
         return self.harness.ask("state")
 
-    def reported(self) -> dict[str, Any]:
+    def get_last_report(self) -> dict[str, Any]:
         """Return the integration's part of the last report."""
         reports = self.registry.reports
         return dict(reports[-1]["integrations"].get(INTEGRATION, {})) if reports else {}
@@ -64,27 +64,27 @@ class Bench:
     def stop_and_read_counters(self) -> dict[str, Any]:
         """Stop the SDK, and return the contract's counters in its last report."""
         self.harness.ask("stop")
-        return dict(self.reported()["counters"]["payments-api"])
+        return dict(self.get_last_report()["counters"]["payments-api"])
 
     def change(self, number: int, **changes: Any) -> None:
         """Publish a release, and wait until the SDK uses it."""
         self.publish(number, **changes)
-        self.uses(number)
+        self.wait_for_release(number)
 
-    def uses(self, number: int) -> None:
-        self.within(PATIENCE_S, lambda: self.state()["release"] == number, f"release {number}")
+    def wait_for_release(self, number: int) -> None:
+        self.wait_until(PATIENCE_S, lambda: self.state()["release"] == number, f"release {number}")
 
-    def within(self, seconds: float, true: Callable[[], object], what: str) -> None:
+    def wait_until(self, seconds: float, condition: Callable[[], object], description: str) -> None:
         deadline = time.monotonic() + seconds
-        while not true():
-            assert time.monotonic() < deadline, f"not within {seconds} s: {what}"
+        while not condition():
+            assert time.monotonic() < deadline, f"not within {seconds} s: {description}"
             time.sleep(0.02)
 
     def listening(self) -> None:
         """Wait until the SDK has opened its event stream and sent its first requests."""
         streams = self.registry.streams
         with suppress(AssertionError):
-            self.within(2, lambda: self.registry.streams > 0, "the stream is opened")
+            self.wait_until(2, lambda: self.registry.streams > 0, "the stream is opened")
         if streams or self.registry.streams:
             time.sleep(0.7)
 
@@ -103,19 +103,21 @@ CASES: list[Case] = []
 
 
 def case(about: str, *needs: str) -> Callable[[Callable[[Bench], None]], Callable[[Bench], None]]:
-    def noted(run: Callable[[Bench], None]) -> Callable[[Bench], None]:
+    def register(run: Callable[[Bench], None]) -> Callable[[Bench], None]:
         CASES.append(Case(run.__name__.replace("_", " "), about, run, frozenset(needs)))
         return run
 
-    return noted
+    return register
 
 
-def each(about: str, variants: Iterable[str], *needs: str) -> Callable[[Callable[[Bench, str], None]], None]:
+def case_per_variant(
+    about: str, variants: Iterable[str], *needs: str
+) -> Callable[[Callable[[Bench, str], None]], None]:
     """Register one case per variant."""
 
-    def noted(run: Callable[[Bench, str], None]) -> None:
+    def register(run: Callable[[Bench, str], None]) -> None:
         for variant in variants:
             name = f"{run.__name__.replace('_', ' ')}: {variant}"
             CASES.append(Case(name, about, lambda bench, of=variant: run(bench, of), frozenset(needs)))  # type: ignore[misc]
 
-    return noted
+    return register

@@ -28,7 +28,7 @@ def write_certificate(folder: Path) -> dict[str, str]:
     )
     (folder / "certificate.pem").write_bytes(certificate.public_bytes(Encoding.PEM))
     (folder / "key.pem").write_bytes(key.private_bytes(Encoding.PEM, PrivateFormat.PKCS8, NoEncryption()))
-    return {each: str(folder / f"{each}.pem") for each in ("certificate", "key")}
+    return {kind: str(folder / f"{kind}.pem") for kind in ("certificate", "key")}
 
 
 def server_context(files: dict[str, str], clients: ssl.VerifyMode) -> ssl.SSLContext:

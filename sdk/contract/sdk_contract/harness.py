@@ -10,7 +10,7 @@ from typing import Any
 LONGEST_S = 30
 
 
-class HarnessFailed(Exception):
+class HarnessError(Exception):
     """Raised when the harness exits, doesn't respond in time, or reports an error."""
 
 
@@ -22,7 +22,7 @@ class Process:
         self._responses: list[queue.Queue[dict[str, Any]]] = [queue.Queue()]
         self._lock = threading.Lock()
         threading.Thread(target=self._read, daemon=True).start()
-        self.hello = self._next(0)
+        self.hello = self._next_response(0)
 
     def add_slot(self) -> int:
         with self._lock:
@@ -34,8 +34,8 @@ class Process:
             with self._lock:
                 print(json.dumps({**command, "slot": slot}), file=self._process.stdin, flush=True)
         except BrokenPipeError:
-            raise HarnessFailed("the harness has ended") from None
-        return self._next(slot)
+            raise HarnessError("the harness has ended") from None
+        return self._next_response(slot)
 
     def close(self) -> None:
         self._process.kill()
@@ -49,16 +49,16 @@ class Process:
         with self._process.stdout as lines:
             for response in map(json.loads, lines):
                 self._responses[response.get("slot", 0)].put(response)
-        for each in self._responses:
-            each.put({"failed": "the harness has ended"})
+        for responses in self._responses:
+            responses.put({"failed": "the harness has ended"})
 
-    def _next(self, slot: int) -> dict[str, Any]:
+    def _next_response(self, slot: int) -> dict[str, Any]:
         try:
             response = self._responses[slot].get(timeout=LONGEST_S)
         except queue.Empty:
-            raise HarnessFailed(f"the harness said nothing for {LONGEST_S} s") from None
+            raise HarnessError(f"the harness said nothing for {LONGEST_S} s") from None
         if "failed" in response:
-            raise HarnessFailed(str(response["failed"]))
+            raise HarnessError(str(response["failed"]))
         return response
 
 
@@ -74,8 +74,8 @@ class Harness:
 
     def ask(self, do: str, **details: Any) -> dict[str, Any]:
         """Send a command. Return the value of "ok" in the response."""
-        found: dict[str, Any] = self._process.ask(self._slot, {"do": do, **details})["ok"]
-        return found
+        response: dict[str, Any] = self._process.ask(self._slot, {"do": do, **details})["ok"]
+        return response
 
     def close(self) -> None:
         self._process.close()

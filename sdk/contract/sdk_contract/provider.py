@@ -28,7 +28,7 @@ class Reply:
 
 
 @dataclass(frozen=True)
-class Seen:
+class ReceivedRequest:
     """A received request."""
 
     at: float
@@ -41,32 +41,34 @@ class Seen:
 
 
 class Provider(Serving):
-    """Responds with `replies`, one per request, and then with `usual`."""
+    """Responds with `replies`, one per request, and then with `default_reply`."""
 
     def __init__(self, port: int = 0) -> None:
         super().__init__(port)
-        self.usual = Reply()
+        self.default_reply = Reply()
         self.replies: deque[Reply] = deque()
-        self.seen: list[Seen] = []
+        self.seen: list[ReceivedRequest] = []
         self.tokens: set[str] | None = None
         """The valid bearer tokens. Others get a 401 response. None accepts every request."""
         self._lock = threading.Lock()
 
     def will(self, *replies: Reply | int) -> None:
         """Set the responses to the next requests. A number is a status."""
-        self.replies = deque(each if isinstance(each, Reply) else Reply(each) for each in replies)
+        self.replies = deque(reply if isinstance(reply, Reply) else Reply(reply) for reply in replies)
 
     def forget(self) -> None:
-        self.seen, self.replies, self.usual, self.tokens = [], deque(), Reply(), None
+        self.seen, self.replies, self.default_reply, self.tokens = [], deque(), Reply(), None
 
     def answer(self, request: Handler) -> None:
         body = request.read_body()
         headers = {name.lower(): value for name, value in request.headers.items()}
         with self._lock:
             self.seen.append(
-                Seen(time.monotonic(), request.command, request.path, headers, body, request.client_address[1])
+                ReceivedRequest(
+                    time.monotonic(), request.command, request.path, headers, body, request.client_address[1]
+                )
             )
-            reply = self._reply(headers)
+            reply = self._next_reply(headers)
         if reply.after_s:
             time.sleep(reply.after_s)
         if reply.cut:
@@ -80,10 +82,10 @@ class Provider(Serving):
         else:
             request.send(reply.status, reply.body, {"Content-Type": "application/json"} | reply.headers)
 
-    def _reply(self, headers: dict[str, str]) -> Reply:
+    def _next_reply(self, headers: dict[str, str]) -> Reply:
         if self.tokens is not None and headers.get("authorization", "").removeprefix("Bearer ") not in self.tokens:
             return Reply(401, body=b'{"code": "UNAUTHORIZED"}')
-        return self.replies.popleft() if self.replies else self.usual
+        return self.replies.popleft() if self.replies else self.default_reply
 
     def _drip(self, request: Handler, reply: Reply) -> None:
         request.send(reply.status, b"", reply.headers | {"Content-Length": str(len(reply.body))})

@@ -66,12 +66,14 @@ def compressing(etag: Callable[[str], str], *, always: bool = False) -> Edge:
     it compresses for every client.
     """
 
-    def altered(asked: Mapping[str, str], headers: dict[str, str], body: bytes) -> tuple[dict[str, str], bytes]:
-        if not always and "gzip" not in asked.get("Accept-Encoding", ""):
+    def compress(
+        request_headers: Mapping[str, str], headers: dict[str, str], body: bytes
+    ) -> tuple[dict[str, str], bytes]:
+        if not always and "gzip" not in request_headers.get("Accept-Encoding", ""):
             return headers, body
         return headers | {"Content-Encoding": "gzip", "ETag": etag(headers["ETag"])}, gzip.compress(body)
 
-    return altered
+    return compress
 
 
 class Key:
@@ -118,14 +120,14 @@ class Registry(Serving):
         super().__init__(port)
         self.key = Key()
         self.keys = {self.key.id: self.key.public}
-        self.held: dict[str, Release] = {}
+        self.releases: dict[str, Release] = {}
         self.status: int | None = None
         """The status of all responses to requests for settings. None for normal responses."""
         self.statuses: deque[int] = deque()
         """The statuses of the next responses to requests for settings. They take precedence over `status`."""
         self.token = TOKEN
         """The only valid token. Others get a 401 response."""
-        self.edge: Edge = lambda asked, headers, body: (headers, body)
+        self.edge: Edge = lambda request_headers, headers, body: (headers, body)
         """Simulates a proxy in front of the registry."""
         self.answer_after_s = 0.0
         self.reports: list[dict[str, Any]] = []
@@ -142,7 +144,7 @@ class Registry(Serving):
         self.has_stream = True
         self.retry_ms = 0
         """The reconnection delay sent in event streams, in milliseconds. 0 sends none."""
-        self._said = threading.Condition()
+        self._changed = threading.Condition()
         self._events: list[tuple[int, str]] = []
         self._generation = 0
         self._stopped = threading.Event()
@@ -181,21 +183,21 @@ class Registry(Serving):
 
     def serve(self, release: Release, integration: str = INTEGRATION) -> None:
         """Serve this release from now on, and announce it in the event stream."""
-        self.held[integration] = release
-        with self._said:
+        self.releases[integration] = release
+        with self._changed:
             data = json.dumps({"integration": integration, "release": release.number, "etag": release.etag})
             self._events.append((release.number, data))
-            self._said.notify_all()
+            self._changed.notify_all()
 
     def publish(self, number: int, **changes: Any) -> Release:
-        made = self.release(number, **changes)
-        self.serve(made, changes.get("integration", INTEGRATION))
-        return made
+        release = self.release(number, **changes)
+        self.serve(release, changes.get("integration", INTEGRATION))
+        return release
 
     def cut_streams(self) -> None:
-        with self._said:
+        with self._changed:
             self._generation += 1
-            self._said.notify_all()
+            self._changed.notify_all()
 
     def stop(self) -> None:
         self.cut_streams()
@@ -206,12 +208,12 @@ class Registry(Serving):
         body = request.read_body()
         path = urlsplit(request.path).path
         if path == "/api/v1/keys":
-            keys = [{"id": each, "algorithm": "Ed25519", "key": key} for each, key in self.keys.items()]
+            keys = [{"id": key_id, "algorithm": "Ed25519", "key": key} for key_id, key in self.keys.items()]
             request.send(200, json.dumps({"keys": keys}).encode(), {"Content-Type": "application/json"})
         elif request.headers.get("Authorization") != f"Bearer {self.token}":
             request.send(401, b"{}", {"Content-Type": "application/problem+json"})
         elif path == "/api/v1/settings/stream":
-            self._stream(request)
+            self._serve_stream(request)
         elif path == "/api/v1/instances" and request.command == "POST":
             self.features = request.headers.get("X-Settings-Features", "")
             self.reports.append(json.loads(body))
@@ -221,32 +223,34 @@ class Registry(Serving):
             self.resolved.append(json.loads(body))
             request.send(self.resolved_status, b'{"resolved": 1}', {"Content-Type": "application/json"})
         elif path == "/api/v1/settings":
-            bodies = b",".join(b'"%b":%b' % (name.encode(), each.body) for name, each in sorted(self.held.items()))
+            bodies = b",".join(
+                b'"%b":%b' % (name.encode(), release.body) for name, release in sorted(self.releases.items())
+            )
             request.send(200, b'{"integrations":{%b}}' % bodies, {"Content-Type": "application/json"})
         elif path.startswith("/api/v1/settings/"):
-            self._settings(request, path.removeprefix("/api/v1/settings/"))
+            self._serve_settings(request, path.removeprefix("/api/v1/settings/"))
         else:
             request.send(404, b"{}", {"Content-Type": "application/problem+json"})
 
-    def _settings(self, request: Handler, integration: str) -> None:
+    def _serve_settings(self, request: Handler, integration: str) -> None:
         time.sleep(self.answer_after_s)
-        etag, found = request.headers.get("If-None-Match", ""), self.held.get(integration)
-        stated = self.statuses.popleft() if self.statuses else self.status
-        status = stated or (404 if found is None else 304 if etag == found.etag else found.status)
+        etag, release = request.headers.get("If-None-Match", ""), self.releases.get(integration)
+        forced_status = self.statuses.popleft() if self.statuses else self.status
+        status = forced_status or (404 if release is None else 304 if etag == release.etag else release.status)
         self.asked.append((time.monotonic(), etag, status))
-        if stated is not None or found is None:
+        if forced_status is not None or release is None:
             request.send(status, b'{"title": "no"}', {"Content-Type": "application/problem+json"})
         elif status == 304:
-            request.send(304, headers={"ETag": found.etag})
-        elif found.truncate:
+            request.send(304, headers={"ETag": release.etag})
+        elif release.truncate:
             request.close_connection = True
-            half = found.body[: len(found.body) // 2]
-            request.send(status, half, found.headers | {"Content-Length": str(len(found.body))})
+            half = release.body[: len(release.body) // 2]
+            request.send(status, half, release.headers | {"Content-Length": str(len(release.body))})
         else:
-            headers, body = self.edge(dict(request.headers), found.headers, found.body)
+            headers, body = self.edge(dict(request.headers), release.headers, release.body)
             request.send(status, body, headers)
 
-    def _stream(self, request: Handler) -> None:
+    def _serve_stream(self, request: Handler) -> None:
         if not self.has_stream or self.status is not None:
             request.send(self.status or 404, b"{}")
             return
@@ -260,22 +264,22 @@ class Registry(Serving):
             request.wfile.flush()
         self.streams += 1
         after, generation = int(request.headers.get("Last-Event-ID") or 0), self._generation
-        sent = 0 if after else len(self._events)
+        position = 0 if after else len(self._events)
         caught_up = f"event: bookmark\nid: {len(self._events) and self._events[-1][0]}\ndata: {{}}\n\n" if after else ""
-        while (news := self._news(sent, generation)) is not None:
-            sent += len(news)
-            lines = [f"event: release\nid: {each}\ndata: {data}\n\n" for each, data in news if each > after]
+        while (news := self._wait_for_events(position, generation)) is not None:
+            position += len(news)
+            lines = [f"event: release\nid: {number}\ndata: {data}\n\n" for number, data in news if number > after]
             request.wfile.write(("".join(lines) + caught_up or ": still here\n\n").encode())
             caught_up = ""
             request.wfile.flush()
 
-    def _news(self, sent: int, generation: int) -> list[tuple[int, str]] | None:
+    def _wait_for_events(self, position: int, generation: int) -> list[tuple[int, str]] | None:
         """Wait for new events and return them, or an empty list after 15 seconds. Return None once the streams were
         cut.
         """
-        with self._said:
-            self._said.wait_for(lambda: len(self._events) > sent or self._generation != generation, timeout=15)
-            return None if self._generation != generation else self._events[sent:]
+        with self._changed:
+            self._changed.wait_for(lambda: len(self._events) > position or self._generation != generation, timeout=15)
+            return None if self._generation != generation else self._events[position:]
 
 
 def merge(into: dict[str, Any], changes: dict[str, Any]) -> dict[str, Any]:

@@ -70,9 +70,9 @@ class _Server(ThreadingHTTPServer):
     def server_close(self) -> None:
         """Also end open connections. Otherwise, a client that keeps one alive would still get responses."""
         super().server_close()
-        for each in list(self._connections):
+        for connection in list(self._connections):
             with contextlib.suppress(OSError):
-                each.shutdown(socket.SHUT_RDWR)
+                connection.shutdown(socket.SHUT_RDWR)
 
     def handle_error(self, request: Any, client_address: Any) -> None:
         """Ignore errors caused by clients that disconnect."""

@@ -48,15 +48,15 @@ def connect(registry: Registry, tmp_path: Path, monkeypatch: pytest.MonkeyPatch)
     """
     monkeypatch.setattr("integration_registry.cadence.CLOSEST_S", 0.02)
     monkeypatch.setattr("integration_registry.registry.GATHER_S", 0.02)
-    made: list[Sdk] = []
+    sdks: list[Sdk] = []
 
-    def connected(token: Any = TOKEN, **options: Any) -> Sdk:
-        made.append(Sdk(registry.url, token, **{"cache_dir": tmp_path / "kept", **options}))
-        return made[-1]
+    def connect_sdk(token: Any = TOKEN, **options: Any) -> Sdk:
+        sdks.append(Sdk(registry.url, token, **{"cache_dir": tmp_path / "kept", **options}))
+        return sdks[-1]
 
-    yield connected
-    for each in made:
-        each.close()
+    yield connect_sdk
+    for sdk in sdks:
+        sdk.close()
 
 
 @pytest.fixture
@@ -65,9 +65,9 @@ def obeying(registry: Registry, provider: Provider, connect: Connect) -> Callabl
 
     def integration(**changes: Any) -> Integration:
         registry.publish(1, **{"endpoint": provider.url, **changes})
-        found = connect().integration(INTEGRATION)
-        assert found.settings.release == 1
-        return found
+        connected = connect().integration(INTEGRATION)
+        assert connected.settings.release == 1
+        return connected
 
     return integration
 
@@ -76,48 +76,48 @@ def obeying(registry: Registry, provider: Provider, connect: Connect) -> Callabl
 def call(request: pytest.FixtureRequest) -> Call:
     """`call(integration, "POST", "/x")` makes a call with the synchronous or the asynchronous client."""
 
-    def synchronous(
+    def call_sync(
         integration: Integration,
         method: str,
         path: str = "/",
         credentials: Any = None,
         options: dict[str, Any] | None = None,
-        **asked: Any,
+        **kwargs: Any,
     ) -> Any:
         with integration.http("payments-api", credentials=credentials, **(options or {})) as client:
-            return client.request(method, path, **asked)
+            return client.request(method, path, **kwargs)
 
-    def asynchronous(
+    def call_async(
         integration: Integration,
         method: str,
         path: str = "/",
         credentials: Any = None,
         options: dict[str, Any] | None = None,
-        **asked: Any,
+        **kwargs: Any,
     ) -> Any:
-        async def made() -> httpx.Response:
+        async def send() -> httpx.Response:
             async with integration.async_http("payments-api", credentials=credentials, **(options or {})) as client:
-                return await client.request(method, path, **asked)
+                return await client.request(method, path, **kwargs)
 
-        return asyncio.run(made())
+        return asyncio.run(send())
 
-    chosen = synchronous if request.param == "sync" else asynchronous
-    chosen.face = request.param  # type: ignore[attr-defined]
-    return chosen
+    caller = call_sync if request.param == "sync" else call_async
+    caller.face = request.param  # type: ignore[attr-defined]
+    return caller
 
 
-def said(caplog: pytest.LogCaptureFixture) -> list[logging.LogRecord]:
+def list_sdk_logs(caplog: pytest.LogCaptureFixture) -> list[logging.LogRecord]:
     """Return the SDK's log records, without those of httpx."""
-    return [each for each in caplog.records if each.name == "integration_registry"]
+    return [record for record in caplog.records if record.name == "integration_registry"]
 
 
-def wait_until(true: Callable[[], object], seconds: float = 3.0) -> float:
+def wait_until(condition: Callable[[], object], seconds: float = 3.0) -> float:
     """Wait until the condition is true. Return the seconds that took."""
-    began = time.monotonic()
-    while not true():
-        assert time.monotonic() - began < seconds, "it did not become true in time"
+    started = time.monotonic()
+    while not condition():
+        assert time.monotonic() - started < seconds, "it did not become true in time"
         time.sleep(0.005)
-    return time.monotonic() - began
+    return time.monotonic() - started
 
 
 class Clock:
@@ -135,14 +135,14 @@ class Clock:
         return seconds
 
 
-class Hurried(Random):
+class ShortestWait(Random):
     """A random generator that always selects the shortest wait."""
 
     def uniform(self, a: float, b: float) -> float:
         return a
 
 
-def settled(registry: Registry, connect: Connect, **options: Any) -> tuple[Sdk, Integration]:
+def connect_without_threads(registry: Registry, connect: Connect, **options: Any) -> tuple[Sdk, Integration]:
     """Return an SDK that uses release 1 and whose threads have ended. The test then calls `turn` itself."""
     registry.has_stream = False
     sdk = connect(report=False, **options)
@@ -150,18 +150,18 @@ def settled(registry: Registry, connect: Connect, **options: Any) -> tuple[Sdk, 
     assert integration.held and integration.held.source == "server"
     sdk._stop.set()
     sdk._wake.set()
-    for each in sdk._threads[:1]:
-        each.join(2)
+    for thread in sdk._threads[:1]:
+        thread.join(2)
     return sdk, integration
 
 
-def asked(sdk: Sdk, registry: Registry) -> None:
+def poll_now(sdk: Sdk, registry: Registry) -> None:
     """Make the SDK send one more request immediately."""
     sdk._followers[INTEGRATION]._cadence.due_at = float("-inf")
     sdk.turn()
 
 
-def certified(folder: Path) -> tuple[Path, ssl.SSLContext]:
+def create_certificate(folder: Path) -> tuple[Path, ssl.SSLContext]:
     """Create a self-signed certificate for localhost, with its key. Return the file, and a server context that requires
     client certificates.
     """

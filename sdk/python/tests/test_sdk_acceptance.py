@@ -14,24 +14,28 @@ from sdk_contract.registry import Key, Registry, Release
 REGISTRY = Registry()
 
 
-def answer(release: Release) -> Answer:
+def build_answer(release: Release) -> Answer:
     return Answer(release.body, release.etag, release.key_id, release.signature)
 
 
-def judged(release: Release, held: Held | None = None, **changes: Any) -> Held:
-    asked: dict[str, Any] = {"integration": "orders-to-payments", "keys": REGISTRY.keys, "source": "server"} | changes
-    return judge(answer(release), held=held, **asked)
+def judge_release(release: Release, held: Held | None = None, **changes: Any) -> Held:
+    arguments: dict[str, Any] = {
+        "integration": "orders-to-payments",
+        "keys": REGISTRY.keys,
+        "source": "server",
+    } | changes
+    return judge(build_answer(release), held=held, **arguments)
 
 
-def refused(release: Release, held: Held | None = None, **changes: Any) -> str:
+def get_refusal_reason(release: Release, current: Held | None = None, **changes: Any) -> str:
     with pytest.raises(Refused) as caught:
-        judged(release, held, **changes)
+        judge_release(release, current, **changes)
     assert caught.value.release in (None, release.number)
     return caught.value.reason
 
 
-def test_a_genuine_release_is_held() -> None:
-    assert judged(REGISTRY.release(3)).settings.release == 3
+def test_genuine_release_is_accepted() -> None:
+    assert judge_release(REGISTRY.release(3)).settings.release == 3
 
 
 def test_any_flipped_bit_of_the_body_is_noticed() -> None:
@@ -39,27 +43,27 @@ def test_any_flipped_bit_of_the_body_is_noticed() -> None:
     for index in range(0, len(release.body), 37):
         body = bytearray(release.body)
         body[index] ^= 1
-        assert "SHA-256 differs" in refused(replace(release, body=bytes(body)))
+        assert "SHA-256 differs" in get_refusal_reason(replace(release, body=bytes(body)))
 
 
 def test_a_wrong_signature_is_refused_even_where_the_hash_is_right() -> None:
     genuine, forged = REGISTRY.release(3), Key()
-    assert "signature is not of this body" in refused(replace(genuine, signature=forged.sign(genuine.body)))
-    assert "signature is not of this body" in refused(replace(genuine, signature="no base64 !"))
-    assert refused(replace(genuine, signature="")) == "the answer is not signed"
+    assert "signature is not of this body" in get_refusal_reason(replace(genuine, signature=forged.sign(genuine.body)))
+    assert "signature is not of this body" in get_refusal_reason(replace(genuine, signature="no base64 !"))
+    assert get_refusal_reason(replace(genuine, signature="")) == "the answer is not signed"
 
 
-def test_an_unknown_key_has_signed_nothing() -> None:
+def test_unknown_key_is_refused() -> None:
     with pytest.raises(KeyUnknown):
-        judged(REGISTRY.release(3, key=Key()))
+        judge_release(REGISTRY.release(3, key=Key()))
 
 
-def test_an_unsafe_value_is_refused_however_well_it_is_signed() -> None:
-    assert "retry.max_retries is 11" in refused(REGISTRY.release(3, retry={"max_retries": 11}))
+def test_unsafe_value_is_refused_despite_a_valid_signature() -> None:
+    assert "retry.max_retries is 11" in get_refusal_reason(REGISTRY.release(3, retry={"max_retries": 11}))
 
 
-def test_the_integration_is_the_one_asked_for() -> None:
-    assert "settings of other" in refused(REGISTRY.release(3, integration="other"))
+def test_release_of_another_integration_is_refused() -> None:
+    assert "settings of other" in get_refusal_reason(REGISTRY.release(3, integration="other"))
 
 
 ALTERED = {
@@ -72,47 +76,51 @@ ALTERED = {
 
 
 @pytest.mark.parametrize("altered", ALTERED.values(), ids=ALTERED)
-def test_an_etag_that_was_altered_on_the_way_hinders_nothing(altered: Callable[[str], str]) -> None:
+def test_etag_altered_by_a_proxy_is_tolerated(altered: Callable[[str], str]) -> None:
     release = REGISTRY.release(3)
-    held = judged(replace(release, etag=altered(release.etag)))
-    assert (held.settings.release, held.etag) == (3, release.etag)
+    accepted = judge_release(replace(release, etag=altered(release.etag)))
+    assert (accepted.settings.release, accepted.etag) == (3, release.etag)
     forged = replace(release, etag=altered(release.etag), body=release.body.replace(b"5000", b"5001"))
     with pytest.raises(Refused):
-        judged(forged)
+        judge_release(forged)
 
 
-def test_without_an_etag_a_refused_release_has_its_number_all_the_same() -> None:
+def test_refused_release_has_its_number_without_an_etag() -> None:
     with pytest.raises(Refused) as caught:
-        judged(replace(REGISTRY.release(3, retry={"max_retries": 11}), etag=""))
+        judge_release(replace(REGISTRY.release(3, retry={"max_retries": 11}), etag=""))
     assert caught.value.release == 3
 
 
-def test_a_lower_number_is_old_news_unless_the_epoch_rose() -> None:
-    held = judged(REGISTRY.release(5))
-    assert refused(REGISTRY.release(4), held) == "release 4 is before 5, which is held"
-    assert judged(REGISTRY.release(4, epoch=2), held).settings.release == 4
-    assert judged(REGISTRY.release(6), held).settings.release == 6
-    assert "epoch 1 is before 2" in refused(REGISTRY.release(9), judged(REGISTRY.release(5, epoch=2)))
+def test_lower_release_number_is_refused_unless_the_epoch_rose() -> None:
+    current = judge_release(REGISTRY.release(5))
+    assert get_refusal_reason(REGISTRY.release(4), current) == "release 4 is before 5, which is held"
+    assert judge_release(REGISTRY.release(4, epoch=2), current).settings.release == 4
+    assert judge_release(REGISTRY.release(6), current).settings.release == 6
+    assert "epoch 1 is before 2" in get_refusal_reason(REGISTRY.release(9), judge_release(REGISTRY.release(5, epoch=2)))
 
 
-def test_one_number_has_one_body() -> None:
-    held = judged(REGISTRY.release(5))
-    assert judged(REGISTRY.release(5), held) == held
-    assert "another body under the number 5" in refused(REGISTRY.release(5, retry={"max_retries": 1}), held)
+def test_other_body_under_the_same_number_is_refused() -> None:
+    current = judge_release(REGISTRY.release(5))
+    assert judge_release(REGISTRY.release(5), current) == current
+    assert "another body under the number 5" in get_refusal_reason(
+        REGISTRY.release(5, retry={"max_retries": 1}), current
+    )
 
 
 def test_the_environment_of_a_running_process_does_not_change() -> None:
-    held = judged(REGISTRY.release(5))
-    assert refused(REGISTRY.release(6, environment="staging"), held) == "these are the settings of staging"
+    current = judge_release(REGISTRY.release(5))
+    assert (
+        get_refusal_reason(REGISTRY.release(6, environment="staging"), current) == "these are the settings of staging"
+    )
 
 
-def test_what_a_file_holds_of_another_environment_or_registry_gives_way_to_the_server() -> None:
-    kept = judged(REGISTRY.release(5), source="last known good")
-    assert judged(REGISTRY.release(2, environment="staging"), kept).settings.release == 2
-    assert judged(REGISTRY.release(2), kept, origin="https://other.example").settings.release == 2
+def test_server_replaces_stored_settings_of_another_environment_or_registry() -> None:
+    stored = judge_release(REGISTRY.release(5), source="last known good")
+    assert judge_release(REGISTRY.release(2, environment="staging"), stored).settings.release == 2
+    assert judge_release(REGISTRY.release(2), stored, origin="https://other.example").settings.release == 2
 
 
-def test_a_body_signed_as_something_else_is_refused() -> None:
+def test_signed_body_with_a_wrong_shape_is_refused() -> None:
     document = json.loads(REGISTRY.release(3).body) | {"contracts": None, "release": 3}
-    assert judged(REGISTRY.signed(document)).settings.contracts == {}
-    assert "contracts is not an object" in refused(REGISTRY.signed(document | {"contracts": [1]}))
+    assert judge_release(REGISTRY.signed(document)).settings.contracts == {}
+    assert "contracts is not an object" in get_refusal_reason(REGISTRY.signed(document | {"contracts": [1]}))

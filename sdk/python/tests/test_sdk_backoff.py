@@ -16,7 +16,7 @@ from integration_registry.cadence import Cadence
 from integration_registry.remote import Away, Remote
 from sdk_contract.registry import Key, Registry, Release
 
-ILL: dict[str, Callable[[Release], Release | None]] = {
+FAULTS: dict[str, Callable[[Release], Release | None]] = {
     "503": lambda release: replace(release, status=503),
     "500": lambda release: replace(release, status=500),
     "404": lambda release: None,
@@ -25,17 +25,17 @@ ILL: dict[str, Callable[[Release], Release | None]] = {
 }
 
 
-@pytest.mark.parametrize("kind", ILL)
-def test_an_ill_registry_is_asked_less_and_less_often(registry: Registry, connect: Connect, kind: str) -> None:
+@pytest.mark.parametrize("kind", FAULTS)
+def test_failing_registry_is_polled_with_backoff(registry: Registry, connect: Connect, kind: str) -> None:
     registry.publish(1)
     clock = Clock()
     sdk, integration = settled(registry, connect, clock=clock, random=Random(3))
-    ill = ILL[kind](registry.release(2))
-    registry.held = {} if ill is None else {integration.name: ill}
+    faulty = FAULTS[kind](registry.release(2))
+    registry.releases = {} if faulty is None else {integration.name: faulty}
     clock.now += 36
     waits = [clock.wait(sdk.turn()) for _ in range(60)]
     assert 1 <= waits[0] <= 2 and waits[1] <= 8
-    assert all(1 <= each <= 60 for each in waits) and max(waits) > 50
+    assert all(1 <= wait <= 60 for wait in waits) and max(waits) > 50
     assert 25 < sum(waits[6:]) / len(waits[6:]) < 36, "full jitter below a minute"
 
     registry.publish(3)
@@ -46,7 +46,7 @@ def test_an_ill_registry_is_asked_less_and_less_often(registry: Registry, connec
 
 
 @pytest.mark.parametrize("status", [429, 503])
-def test_a_registry_that_asks_for_patience_gets_it(registry: Registry, connect: Connect, status: int) -> None:
+def test_retry_after_of_the_registry_is_honored(registry: Registry, connect: Connect, status: int) -> None:
     registry.publish(1)
     clock = Clock()
     sdk, integration = settled(registry, connect, clock=clock)
@@ -57,53 +57,53 @@ def test_a_registry_that_asks_for_patience_gets_it(registry: Registry, connect: 
     assert sdk.turn() >= 200, "a hint does not undercut it"
 
 
-def test_a_retry_after_of_years_is_not_believed() -> None:
+def test_huge_retry_after_is_capped() -> None:
     cadence = Cadence(Random(1))
     cadence.failed(0.0, 9_999_999)
     assert 3_600 <= cadence.due_at <= 3_960
 
 
-def test_the_rate_is_constant_and_hints_come_on_top_but_never_in_quick_succession() -> None:
+def test_polling_rate_is_constant_and_hints_are_throttled() -> None:
     cadence, now, asked_at = Cadence(Random(2)), 0.0, []
     while now < 600:
         cadence.hint(now)
         if now >= cadence.due_at:
-            cadence.asking(now)
+            cadence.record_request(now)
             cadence.answered(now)
             asked_at.append(now)
         now += 0.01
     assert min(later - earlier for earlier, later in pairwise(asked_at)) >= 0.5 - 1e-6
     quiet = Cadence(Random(2))
     for _ in range(200):
-        quiet.asking(0.0)
+        quiet.record_request(0.0)
         quiet.answered(0.0)
         assert 24 <= quiet.due_at <= 36
 
 
-def test_a_question_that_was_never_answered_is_not_left_to_the_stream() -> None:
+def test_first_request_is_never_postponed_for_the_stream() -> None:
     """For example when an integration is first used while the stream is disconnected, or after a fork."""
     cadence = Cadence(Random(2))
     cadence.postpone(60.0)
-    cadence.confirmed(0.0)
+    cadence.record_confirmation(0.0)
     assert cadence.due_at <= 0
-    cadence.asking(0.0)
+    cadence.record_request(0.0)
     cadence.answered(0.1)
     cadence.postpone(60.0)
     assert cadence.due_at == 60.0
     cadence.now()
-    cadence.confirmed(1.0)
+    cadence.record_confirmation(1.0)
     assert cadence.due_at <= 1
 
 
-def test_a_hint_that_comes_while_a_question_is_on_its_way_is_not_lost() -> None:
+def test_hint_during_a_request_is_not_lost() -> None:
     cadence = Cadence(Random(2))
-    cadence.asking(10.0)
+    cadence.record_request(10.0)
     cadence.hint(10.1)
     cadence.answered(10.2)
     assert cadence.due_at <= 10.6
 
 
-CLIENTS, WELL_S, AFTER_S = 1_000, 40, 100
+CLIENTS, HEALTHY_S, AFTER_S = 1_000, 40, 100
 
 
 class Crowd:
@@ -113,7 +113,7 @@ class Crowd:
 
     def __init__(self, outage_s: float) -> None:
         self.clock = Clock()
-        self.ill_at = self.clock.now + WELL_S
+        self.ill_at = self.clock.now + HEALTHY_S
         self.back_at = self.ill_at + outage_s
         self.asked_at: list[float] = []
         self.sdks = [self.client(index) for index in range(CLIENTS)]
@@ -124,7 +124,7 @@ class Crowd:
     def client(self, index: int) -> Sdk:
         nowhere = httpx.MockTransport(lambda _: httpx.Response(503))
         sdk = Sdk("http://registry.example", "t", transport=nowhere, clock=self.clock, random=Random(index))
-        sdk._known("orders-to-payments")
+        sdk._get_or_create("orders-to-payments")
         return sdk
 
     @property
@@ -153,12 +153,12 @@ class Crowd:
             self.clock.now, index = heapq.heappop(due)
             heapq.heappush(due, (self.act(index), index))
 
-    def broke(self, index: int, *, was_well: bool) -> None:
+    def broke(self, index: int, *, was_healthy: bool) -> None:
         """Disconnect a client. The front tells each follower to wait for a random time of up to 60 ms per follower."""
-        told_s = 0.5 + Random(index).uniform(0, CLIENTS * 0.06)
+        delay_s = 0.5 + Random(index).uniform(0, CLIENTS * 0.06)
         sdk = self.sdks[index]
-        until = sdk._reconnection.broke(self.clock.now, was_well=was_well, reconnect_after_s=told_s)
-        sdk._leave_it_to_the_stream(until)
+        until = sdk._reconnection.broke(self.clock.now, was_healthy=was_healthy, reconnect_after_s=delay_s)
+        sdk._postpone_polls(until)
 
     def act(self, index: int) -> float:
         """Let one client do what is due. Return the time of its next action."""
@@ -169,7 +169,7 @@ class Crowd:
                 self.broke(index, was_well=False)
             else:
                 self.listening.add(index)
-                sdk._connected(index in self.known)
+                sdk._handle_connected(index in self.known)
                 if index in self.known:
                     sdk._confirm()
                 self.known.add(index)
@@ -178,14 +178,12 @@ class Crowd:
 
 
 @pytest.mark.parametrize("outage_s", [1, 5, 20, 60, 300])
-def test_a_thousand_clients_do_not_run_over_a_registry_that_returns(
-    monkeypatch: pytest.MonkeyPatch, outage_s: int
-) -> None:
+def test_thousand_clients_do_not_overload_a_recovered_registry(monkeypatch: pytest.MonkeyPatch, outage_s: int) -> None:
     crowd = Crowd(outage_s)
-    monkeypatch.setattr(Remote, "settings", lambda remote, *asked: crowd.settings(*asked))
+    monkeypatch.setattr(Remote, "settings", lambda remote, *args: crowd.settings(*args))
     crowd.live()
     by_second = Counter(int(at - crowd.back_at) for at in crowd.asked_at if at >= crowd.back_at)
-    busiest = max(sum(by_second[second + each] for each in range(10)) / 10 for second in range(AFTER_S - 10))
+    busiest = max(sum(by_second[second + offset] for offset in range(10)) / 10 for second in range(AFTER_S - 10))
     print(f"after {outage_s} s: {busiest:.0f} requests a second in the busiest ten, {max(by_second.values())} in one")
     assert busiest <= 50
     assert sum(by_second.values()) > 2 * CLIENTS, "all came back"

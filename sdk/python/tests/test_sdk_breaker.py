@@ -9,48 +9,48 @@ from integration_registry.settings import Breaker as Rules
 RULES = Rules(failure_percent=50, window_seconds=10, minimum_calls=4, open_seconds=5, half_open_calls=2)
 
 
-def tried(breaker: Breaker, failed: bool | None, now: float, rules: Rules = RULES) -> bool:
+def try_call(breaker: Breaker, failed: bool | None, now: float, rules: Rules = RULES) -> bool:
     permit = breaker.admit(rules, now)
     if permit:
         breaker.record(permit, failed, rules, now)
     return permit is not None
 
 
-def opened(now: float = 0.0) -> Breaker:
+def build_open_breaker(now: float = 0.0) -> Breaker:
     breaker = Breaker(0.0)
     for _ in range(4):
-        assert tried(breaker, True, now)
+        assert try_call(breaker, True, now)
     assert breaker.state(RULES, now)[0] == "open"
     return breaker
 
 
-def test_it_opens_at_the_share_once_there_are_enough_calls() -> None:
+def test_breaker_opens_at_the_failure_rate_after_enough_calls() -> None:
     breaker = Breaker(0.0)
     for failed in (True, True, False):
-        tried(breaker, failed, 0)
+        try_call(breaker, failed, 0)
     assert breaker.state(RULES, 0) == ("closed", 0)
-    tried(breaker, False, 1)
+    try_call(breaker, False, 1)
     assert breaker.state(RULES, 1) == ("open", 1), "two of four is half, whichever came last"
 
 
 def test_failures_that_left_the_window_are_forgotten() -> None:
     breaker = Breaker(0.0)
     for _ in range(3):
-        tried(breaker, True, 0)
+        try_call(breaker, True, 0)
     for at in (11, 12, 13):
-        tried(breaker, True, at)
+        try_call(breaker, True, at)
     assert breaker.state(RULES, 13)[0] == "closed"
 
 
-def test_open_it_lets_nothing_through_until_its_time_is_over() -> None:
-    breaker = opened()
-    assert not tried(breaker, False, 4.99)
+def test_open_breaker_rejects_calls_until_its_time_is_over() -> None:
+    breaker = build_open_breaker()
+    assert not try_call(breaker, False, 4.99)
     assert breaker.opens_again_in(RULES, 4) == 1
     assert breaker.state(RULES, 5)[0] == "half_open"
 
 
-def test_half_open_as_many_trials_as_stated_pass_and_close_it() -> None:
-    breaker = opened()
+def test_half_open_breaker_closes_after_all_trials_pass() -> None:
+    breaker = build_open_breaker()
     first, second = breaker.admit(RULES, 5), breaker.admit(RULES, 5)
     assert first and second and breaker.admit(RULES, 5) is None
     breaker.record(first, False, RULES, 5)
@@ -59,53 +59,53 @@ def test_half_open_as_many_trials_as_stated_pass_and_close_it() -> None:
     assert breaker.state(RULES, 6) == ("closed", 6)
 
 
-def test_one_failed_trial_opens_it_again_for_the_whole_time() -> None:
-    breaker = opened()
-    assert tried(breaker, True, 5)
+def test_failed_trial_reopens_the_breaker_for_the_full_time() -> None:
+    breaker = build_open_breaker()
+    assert try_call(breaker, True, 5)
     assert breaker.state(RULES, 9.9) == ("open", 5)
 
 
-def test_a_trial_that_was_given_up_makes_room_for_another() -> None:
-    breaker = opened()
+def test_cancelled_trial_makes_room_for_another() -> None:
+    breaker = build_open_breaker()
     for _ in range(10):
-        assert tried(breaker, None, 5)
+        assert try_call(breaker, None, 5)
 
 
-def test_trials_that_never_come_back_do_not_hold_it_for_ever() -> None:
-    breaker = opened()
+def test_lost_trials_do_not_block_the_breaker_forever() -> None:
+    breaker = build_open_breaker()
     assert breaker.admit(RULES, 5) and breaker.admit(RULES, 5)
     assert breaker.admit(RULES, 9) is None
     assert breaker.admit(RULES, 10)
 
 
-def test_a_call_from_before_it_opened_is_no_trial() -> None:
+def test_call_from_before_opening_is_not_a_trial() -> None:
     breaker = Breaker(0.0)
     slow = breaker.admit(RULES, 0)
     assert slow
     for _ in range(4):
-        tried(breaker, True, 0)
+        try_call(breaker, True, 0)
     trial = breaker.admit(RULES, 5)
     breaker.record(slow, False, RULES, 5)
     assert breaker.state(RULES, 5)[0] == "half_open" and trial
 
 
-def test_forced_open_and_closed_go_before_what_it_counted() -> None:
-    held_open = Rules(4, 10, 4, 5, 1, forced="open")
-    held_closed = Rules(50, 10, 4, 5, 1, forced="closed")
+def test_forced_state_takes_precedence_over_counts() -> None:
+    forced_open = Rules(4, 10, 4, 5, 1, forced="open")
+    forced_closed = Rules(50, 10, 4, 5, 1, forced="closed")
     breaker = Breaker(0.0)
-    assert not tried(breaker, False, 1, held_open)
-    assert breaker.state(held_open, 1) == ("forced_open", 1)
-    assert breaker.opens_again_in(held_open, 1) is None
+    assert not try_call(breaker, False, 1, forced_open)
+    assert breaker.state(forced_open, 1) == ("forced_open", 1)
+    assert breaker.opens_again_in(forced_open, 1) is None
     for _ in range(20):
-        assert tried(breaker, True, 2, held_closed)
-    assert breaker.state(held_closed, 2) == ("forced_closed", 2)
+        assert try_call(breaker, True, 2, forced_closed)
+    assert breaker.state(forced_closed, 2) == ("forced_closed", 2)
     assert breaker.state(RULES, 3) == ("closed", 3)
-    assert tried(breaker, True, 3), "what was counted meanwhile counts"
+    assert try_call(breaker, True, 3), "what was counted meanwhile counts"
     assert breaker.state(RULES, 3)[0] == "open"
 
 
-def test_rules_taken_away_close_it() -> None:
-    breaker = opened()
+def test_removing_the_rules_closes_the_breaker() -> None:
+    breaker = build_open_breaker()
     assert breaker.admit(None, 1) and breaker.state(None, 1) == ("closed", 1)
 
 
@@ -157,7 +157,7 @@ class Model(RuleBasedStateMachine):
 
     @invariant()
     def it_never_lets_more_trials_out_than_stated(self) -> None:
-        trials = [each for each in self.out if each.is_trial and each.generation == self.breaker._generation]
+        trials = [permit for permit in self.out if permit.is_trial and permit.generation == self.breaker._generation]
         state, _ = self.breaker.state(self.agreed, self.now)
         if state == "half_open":
             assert len(trials) <= max(3, self.agreed.half_open_calls)

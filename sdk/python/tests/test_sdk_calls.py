@@ -10,9 +10,9 @@ from integration_registry.breaker import Permit
 from integration_registry.calls import (
     SAFE,
     Answered,
-    Asked,
     Failed,
     Refresh,
+    RequestTraits,
     Send,
     Verdict,
     Wait,
@@ -24,31 +24,33 @@ from integration_registry.settings import Contract, parse
 from sdk_contract.registry import Registry
 
 REGISTRY = Registry()
-POST = Asked("POST", has_key=True)
+POST = RequestTraits("POST", has_key=True)
 
 
-def contract(**changes: Any) -> Contract:
+def build_contract(**changes: Any) -> Contract:
     return parse(REGISTRY.release(1, **changes).body).contracts["payments-api"]
 
 
-class Talk:
+class SimulatedCall:
     """Runs a call against a list of results. Records its steps, with a clock that only advances while waiting and
     sending.
     """
 
-    def __init__(self, contract: Contract, asked: Asked, *results: Answered | Failed, took_s: float = 0.01) -> None:
-        self.contract, self.asked, self.results, self.took_s = contract, asked, list(results), took_s
+    def __init__(
+        self, contract: Contract, traits: RequestTraits, *results: Answered | Failed, took_s: float = 0.01
+    ) -> None:
+        self.contract, self.asked, self.results, self.took_s = contract, traits, list(results), took_s
         self.now, self.refreshed = 100.0, 0
         self.sent: list[Send] = []
         self.waits: list[float] = []
         self.line = Line("payments-api", lambda: self.now)
 
     def run(self, random: Random | None = None) -> Verdict:
-        talk = converse(self.contract, self.asked, self.line, clock=lambda: self.now, random=random or Random(1))
+        commands = converse(self.contract, self.asked, self.line, clock=lambda: self.now, random=random or Random(1))
         try:
-            command = next(talk)
+            command = next(commands)
             while True:
-                command = talk.send(self.do(command))
+                command = commands.send(self.do(command))
         except StopIteration as end:
             verdict: Verdict = end.value
             return verdict
@@ -67,61 +69,61 @@ class Talk:
         return self.results[min(len(self.sent), len(self.results)) - 1]
 
 
-def run(asked: Asked, *results: Answered | Failed, **changes: Any) -> tuple[Talk, Verdict]:
-    talk = Talk(contract(**changes), asked, *results)
-    return talk, talk.run()
+def run(traits: RequestTraits, *results: Answered | Failed, **changes: Any) -> tuple[SimulatedCall, Verdict]:
+    simulation = SimulatedCall(build_contract(**changes), traits, *results)
+    return simulation, simulation.run()
 
 
-def test_the_waits_are_those_of_the_settings() -> None:
-    talk, verdict = run(POST, Answered(500), Answered(503), Answered(201))
-    assert (talk.waits, verdict) == ([0.02, 0.04], Verdict(Answered(201), 3))
+def test_retry_delays_follow_the_settings() -> None:
+    simulation, verdict = run(POST, Answered(500), Answered(503), Answered(201))
+    assert (simulation.waits, verdict) == ([0.02, 0.04], Verdict(Answered(201), 3))
 
 
 @pytest.mark.parametrize(("jitter", "low", "high"), [("full", 0, 1), ("equal", 0.5, 1), ("none", 1, 1)])
-def test_jitter_leaves_to_chance_what_is_stated(jitter: str, low: float, high: float) -> None:
+def test_jitter_stays_within_its_range(jitter: str, low: float, high: float) -> None:
     waits = [run_waits(jitter, Random(seed))[0] for seed in range(200)]
-    assert all(low * 0.02 <= each <= high * 0.02 for each in waits)
+    assert all(low * 0.02 <= wait <= high * 0.02 for wait in waits)
     assert (max(waits) - min(waits) > 0.8 * (high - low) * 0.02) or jitter == "none"
 
 
 def run_waits(jitter: str, random: Random) -> list[float]:
-    talk = Talk(contract(retry={"jitter": jitter}), POST, Answered(500))
-    talk.run(random)
-    return talk.waits
+    simulation = SimulatedCall(build_contract(retry={"jitter": jitter}), POST, Answered(500))
+    simulation.run(random)
+    return simulation.waits
 
 
-def test_retry_after_goes_before_the_delays() -> None:
-    talk, verdict = run(POST, Answered(429, retry_after_s=1.5), Answered(200))
-    assert verdict.attempts == 2 and 1.5 <= talk.waits[0] <= 1.65
+def test_retry_after_takes_precedence_over_the_delays() -> None:
+    simulation, verdict = run(POST, Answered(429, retry_after_s=1.5), Answered(200))
+    assert verdict.attempts == 2 and 1.5 <= simulation.waits[0] <= 1.65
 
 
-def test_a_retry_after_that_does_not_fit_the_total_ends_the_call_at_once() -> None:
-    talk, verdict = run(POST, Answered(429, retry_after_s=60))
-    assert (talk.waits, verdict.attempts, verdict.stopped_by) == ([], 1, "time")
+def test_retry_after_beyond_the_total_time_ends_the_call() -> None:
+    simulation, verdict = run(POST, Answered(429, retry_after_s=60))
+    assert (simulation.waits, verdict.attempts, verdict.stopped_by) == ([], 1, "time")
 
 
 @pytest.mark.parametrize("status", [400, 403, 404, 409, 422])
-def test_what_the_table_calls_final_is_not_repeated_even_if_the_retry_list_names_it(status: int) -> None:
+def test_final_error_is_not_retried_even_if_listed(status: int) -> None:
     _, verdict = run(POST, Answered(status), retry={"retry_on_statuses": [status]})
     assert verdict.attempts == 1
 
 
-def test_what_the_table_backs_off_from_is_repeated_though_the_retry_list_does_not_name_it() -> None:
+def test_backoff_error_is_retried_even_if_not_listed() -> None:
     _, verdict = run(POST, Answered(429), retry={"retry_on_statuses": []})
     assert (verdict.attempts, verdict.stopped_by, verdict.action) == (3, "retries", "back_off_retry_after")
 
 
-def test_fail_fast_is_retried_while_closed_only_if_the_retry_list_names_it() -> None:
+def test_fail_fast_error_is_retried_only_if_listed() -> None:
     assert run(POST, Answered(503))[1].attempts == 3
     assert run(POST, Answered(503), retry={"retry_on_statuses": [500]})[1].attempts == 1
 
 
 def test_credentials_are_refreshed_once_and_outside_the_count_of_retries() -> None:
-    with_credentials = Asked("POST", has_key=True, can_refresh=True)
-    talk, verdict = run(with_credentials, Answered(401), Answered(200), retry={"max_retries": 0})
-    assert (talk.refreshed, talk.waits, verdict.attempts) == (1, [], 2)
-    talk, verdict = run(with_credentials, Answered(401))
-    assert (talk.refreshed, verdict.attempts, verdict.result) == (1, 2, Answered(401))
+    with_credentials = RequestTraits("POST", has_key=True, can_refresh=True)
+    simulation, verdict = run(with_credentials, Answered(401), Answered(200), retry={"max_retries": 0})
+    assert (simulation.refreshed, simulation.waits, verdict.attempts) == (1, [], 2)
+    simulation, verdict = run(with_credentials, Answered(401))
+    assert (simulation.refreshed, verdict.attempts, verdict.result) == (1, 2, Answered(401))
     assert run(POST, Answered(401))[1].attempts == 1
 
 
@@ -137,17 +139,17 @@ def test_credentials_are_refreshed_once_and_outside_the_count_of_retries() -> No
         ("PUT", Failed("timeout"), 3),
     ],
 )
-def test_an_unsafe_call_without_a_key_is_repeated_only_if_it_was_certainly_not_carried_out(
+def test_unsafe_call_without_a_key_is_retried_only_if_not_executed(
     method: str, result: Answered | Failed, attempts: int
 ) -> None:
-    talk, verdict = run(Asked(method), result, idempotent=None, idempotency_header=None)
-    assert len(talk.sent) == attempts
+    simulation, verdict = run(RequestTraits(method), result, idempotent=None, idempotency_header=None)
+    assert len(simulation.sent) == attempts
     assert (verdict.stopped_by == "unsafe") == (attempts == 1)
 
 
-def test_a_contract_that_is_not_idempotent_repeats_reads_alone() -> None:
-    assert run(Asked("DELETE"), Answered(500), idempotent=False)[1].attempts == 1
-    assert run(Asked("GET"), Answered(500), idempotent=False)[1].attempts == 3
+def test_non_idempotent_contract_retries_only_reads() -> None:
+    assert run(RequestTraits("DELETE"), Answered(500), idempotent=False)[1].attempts == 1
+    assert run(RequestTraits("GET"), Answered(500), idempotent=False)[1].attempts == 3
 
 
 def test_network_errors_are_repeated_only_if_stated() -> None:
@@ -155,52 +157,58 @@ def test_network_errors_are_repeated_only_if_stated() -> None:
     assert run(POST, Failed("timeout"), retry={"retry_on_network_errors": False})[1].attempts == 1
 
 
-def test_a_breaker_that_opens_between_attempts_ends_the_call_with_the_last_answer() -> None:
+def test_breaker_opening_between_attempts_returns_the_last_response() -> None:
     breaker = {"minimum_calls": 2, "failure_percent": 100}
-    talk, verdict = run(POST, Answered(500), retry={"max_retries": 5}, circuit_breaker=breaker)
+    simulation, verdict = run(POST, Answered(500), retry={"max_retries": 5}, circuit_breaker=breaker)
     assert (verdict.attempts, verdict.stopped_by, verdict.result) == (2, "circuit", Answered(500))
     with pytest.raises(CircuitOpen) as caught:
-        talk.run()
-    assert caught.value.retry_in_s == pytest.approx(1, abs=0.1) and len(talk.sent) == 2
+        simulation.run()
+    assert caught.value.retry_in_s == pytest.approx(1, abs=0.1) and len(simulation.sent) == 2
 
 
-def test_neither_429_nor_any_other_refusal_of_ours_opens_the_breaker() -> None:
-    talk = Talk(contract(circuit_breaker={"minimum_calls": 1}), POST, Answered(429), Answered(404), Answered(409))
-    talk.run()
-    assert talk.line.breaker(talk.contract)[0] == "closed"
+def test_client_errors_do_not_open_the_breaker() -> None:
+    simulation = SimulatedCall(
+        build_contract(circuit_breaker={"minimum_calls": 1}), POST, Answered(429), Answered(404), Answered(409)
+    )
+    simulation.run()
+    assert simulation.line.breaker(simulation.contract)[0] == "closed"
 
 
 def test_a_full_limit_rejects_before_anything_is_sent() -> None:
-    talk = Talk(contract(rate_limit={"burst_per_second": 1}), POST, Answered(200))
-    talk.run()
+    simulation = SimulatedCall(build_contract(rate_limit={"burst_per_second": 1}), POST, Answered(200))
+    simulation.run()
     with pytest.raises(LimitReached) as caught:
-        talk.run()
-    assert (len(talk.sent), caught.value.action, caught.value.retry_in_s) == (1, "reject_immediately", None)
+        simulation.run()
+    assert (len(simulation.sent), caught.value.action, caught.value.retry_in_s) == (1, "reject_immediately", None)
 
 
-def test_a_limit_that_waits_waits_within_the_total_time() -> None:
-    talk = Talk(contract(rate_limit={"burst_per_second": 1, "burst_action": "wait"}), POST, Answered(200))
-    talk.run()
-    assert talk.run().attempts == 1 and 0.9 < talk.waits[0] < 1.1
+def test_waiting_limit_respects_the_total_time() -> None:
+    simulation = SimulatedCall(
+        build_contract(rate_limit={"burst_per_second": 1, "burst_action": "wait"}), POST, Answered(200)
+    )
+    simulation.run()
+    assert simulation.run().attempts == 1 and 0.9 < simulation.waits[0] < 1.1
     minute = {"requests_per_minute": 1, "requests_per_minute_action": "wait"}
-    talk = Talk(contract(rate_limit=minute), POST, Answered(200))
-    talk.run()
+    simulation = SimulatedCall(build_contract(rate_limit=minute), POST, Answered(200))
+    simulation.run()
     with pytest.raises(TimeoutError):
-        talk.run()
+        simulation.run()
 
 
-def test_retries_count_under_the_limits_and_end_there() -> None:
+def test_retries_count_against_the_rate_limit() -> None:
     _, verdict = run(POST, Answered(500), retry={"max_retries": 5}, rate_limit={"requests_per_minute": 2})
     assert (verdict.attempts, verdict.stopped_by) == (2, "limit")
 
 
-def test_a_call_given_up_hands_its_leave_back() -> None:
-    talk = Talk(contract(circuit_breaker={"minimum_calls": 1}), POST, Answered(500))
-    talk.run()
-    assert talk.line.breaker(talk.contract)[0] == "open"
-    talk.now += 1
+def test_cancelled_call_returns_its_permit() -> None:
+    simulation = SimulatedCall(build_contract(circuit_breaker={"minimum_calls": 1}), POST, Answered(500))
+    simulation.run()
+    assert simulation.line.breaker(simulation.contract)[0] == "open"
+    simulation.now += 1
     for _ in range(3):
-        conversation = converse(talk.contract, POST, talk.line, clock=lambda: talk.now, random=Random())
+        conversation = converse(
+            simulation.contract, POST, simulation.line, clock=lambda: simulation.now, random=Random()
+        )
         assert isinstance(next(conversation), Send)
         conversation.close()
 
@@ -239,42 +247,42 @@ policies = st.fixed_dictionaries(
     took_s=st.floats(0, 3),
     seed=st.integers(0, 99),
 )
-def test_whatever_the_provider_does_a_call_keeps_its_bounds(
+def test_call_stays_within_bounds_for_any_provider_behavior(
     policy: dict[str, Any], method: str, key: bool, refresh: bool, played: list[Any], took_s: float, seed: int
 ) -> None:
-    agreed = contract(**policy)
-    talk = Talk(agreed, Asked(method, key, refresh), *played, took_s=took_s)
-    began = talk.now
-    verdict = talk.run(Random(seed))
-    sent = [played[min(index, len(played) - 1)] for index in range(len(talk.sent))]
-    assert verdict.attempts == len(talk.sent) <= 1 + agreed.retry.max_retries + talk.refreshed
-    assert talk.refreshed <= 1 and verdict.result == sent[-1]
-    total = agreed.timeouts.total_ms / 1_000
-    assert all(each.ends_at <= began + total + 1e-9 for each in talk.sent), "no attempt may outlive the call"
-    assert sum(talk.waits) <= total
-    if method not in SAFE and not key and (method in ("POST", "PATCH") or agreed.idempotent is False):
+    api_contract = build_contract(**policy)
+    simulation = SimulatedCall(api_contract, RequestTraits(method, key, refresh), *played, took_s=took_s)
+    started = simulation.now
+    verdict = simulation.run(Random(seed))
+    outcomes = [played[min(index, len(played) - 1)] for index in range(len(simulation.sent))]
+    assert verdict.attempts == len(simulation.sent) <= 1 + api_contract.retry.max_retries + simulation.refreshed
+    assert simulation.refreshed <= 1 and verdict.result == outcomes[-1]
+    total = api_contract.timeouts.total_ms / 1_000
+    assert all(send.ends_at <= started + total + 1e-9 for send in simulation.sent), "no attempt may outlive the call"
+    assert sum(simulation.waits) <= total
+    if method not in SAFE and not key and (method in ("POST", "PATCH") or api_contract.idempotent is False):
         certain = [
             Failed("unreachable"),
-            *(each for each in sent if isinstance(each, Answered) and each.status in (401, 429)),
+            *(outcome for outcome in outcomes if isinstance(outcome, Answered) and outcome.status in (401, 429)),
         ]
-        assert all(each in certain for each in sent[:-1]), "what may have been carried out is not repeated"
+        assert all(outcome in certain for outcome in outcomes[:-1]), "what may have been carried out is not repeated"
 
 
-def test_each_leave_is_handed_back_exactly_once() -> None:
-    out: list[Permit] = []
+def test_each_permit_is_returned_exactly_once() -> None:
+    permits: list[Permit] = []
 
     class Gate(Line):
         def enter(self, contract: Contract, *, is_first: bool) -> Any:
             entered = super().enter(contract, is_first=is_first)
             assert isinstance(entered, Permit)
-            out.append(entered)
+            permits.append(entered)
             return entered
 
         def leave(self, permit: Permit, contract: Contract, result: Any) -> None:
-            out.remove(permit)
+            permits.remove(permit)
             super().leave(permit, contract, result)
 
-    talk = Talk(contract(), POST, Answered(500), Failed("timeout"), Answered(200))
-    talk.line = Gate("payments-api", lambda: talk.now)
-    talk.run()
-    assert out == []
+    simulation = SimulatedCall(build_contract(), POST, Answered(500), Failed("timeout"), Answered(200))
+    simulation.line = Gate("payments-api", lambda: simulation.now)
+    simulation.run()
+    assert permits == []

@@ -30,14 +30,14 @@ from sdk_contract.registry import Registry
 Obeying = Callable[..., Integration]
 
 
-def test_it_retries_with_one_key_one_request_id_and_one_trace(call: Call, obeying: Obeying, provider: Provider) -> None:
+def test_retries_share_key_request_id_and_trace(call: Call, obeying: Obeying, provider: Provider) -> None:
     provider.will(500, Reply(cut=True), 201)
     response = call(obeying(), "POST", "payments", json={"amount": 5})
     assert (response.status_code, response.json(), response.extensions[VERDICT].attempts) == (201, {"ok": True}, 3)
-    assert [each.path for each in provider.seen] == ["/payments"] * 3
-    assert {each.body for each in provider.seen} == {b'{"amount":5}'}
+    assert [request.path for request in provider.seen] == ["/payments"] * 3
+    assert {request.body for request in provider.seen} == {b'{"amount":5}'}
     for header in ("idempotency-key", "x-request-id", "traceparent"):
-        assert len({each.headers[header] for each in provider.seen}) == 1
+        assert len({request.headers[header] for request in provider.seen}) == 1
 
 
 def test_the_callers_own_key_and_ids_are_kept(call: Call, obeying: Obeying, provider: Provider) -> None:
@@ -46,7 +46,7 @@ def test_the_callers_own_key_and_ids_are_kept(call: Call, obeying: Obeying, prov
     assert (seen.headers["idempotency-key"], seen.headers["x-request-id"]) == ("order-1", "r-1")
 
 
-def test_what_came_in_is_passed_on_as_the_same_trace(call: Call, obeying: Obeying, provider: Provider) -> None:
+def test_incoming_trace_is_continued(call: Call, obeying: Obeying, provider: Provider) -> None:
     incoming = "00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-00"
     with tracing(request_id="r-7", traceparent=incoming):
         call(obeying(), "GET")
@@ -68,7 +68,7 @@ def test_an_unsafe_call_without_a_key_is_sent_once(call: Call, obeying: Obeying,
     assert len(provider.seen) == 1 and "idempotency-key" not in provider.seen[0].headers
 
 
-def test_no_first_byte_in_time_is_a_failure_that_is_retried(call: Call, obeying: Obeying, provider: Provider) -> None:
+def test_read_timeout_is_retried(call: Call, obeying: Obeying, provider: Provider) -> None:
     integration = obeying(timeouts={"read_ms": 100})
     provider.will(Reply(after_s=0.5), 200)
     began = time.monotonic()
@@ -78,7 +78,7 @@ def test_no_first_byte_in_time_is_a_failure_that_is_retried(call: Call, obeying:
 
 def test_a_body_that_drips_ends_with_the_attempt(call: Call, obeying: Obeying, provider: Provider) -> None:
     integration = obeying(retry={"max_retries": 1, "attempt_timeout_ms": 200}, timeouts={"read_ms": 150})
-    provider.usual = Reply(drip_s=0.05, body=b"x" * 100)
+    provider.default_reply = Reply(drip_s=0.05, body=b"x" * 100)
     began = time.monotonic()
     with pytest.raises(httpx.ReadTimeout):
         call(integration, "GET")
@@ -91,11 +91,11 @@ def test_a_body_cut_short_is_a_failure_that_is_retried(call: Call, obeying: Obey
     assert call(obeying(), "GET").text == "whole"
 
 
-def test_the_total_time_ends_everything(call: Call, obeying: Obeying, provider: Provider) -> None:
+def test_total_time_ends_all_attempts(call: Call, obeying: Obeying, provider: Provider) -> None:
     integration = obeying(
         retry={"max_retries": 10, "delays_ms": [50], "attempt_timeout_ms": 200}, timeouts={"total_ms": 500}
     )
-    provider.usual = Reply(after_s=1)
+    provider.default_reply = Reply(after_s=1)
     began = time.monotonic()
     with pytest.raises(httpx.TimeoutException) as caught:
         call(integration, "GET")
@@ -105,24 +105,24 @@ def test_the_total_time_ends_everything(call: Call, obeying: Obeying, provider: 
 
 def test_a_streamed_body_ends_with_the_total_time(obeying: Obeying, provider: Provider) -> None:
     integration = obeying(timeouts={"total_ms": 400})
-    provider.usual = Reply(drip_s=0.05, body=b"x" * 100)
+    provider.default_reply = Reply(drip_s=0.05, body=b"x" * 100)
     began = time.monotonic()
     with integration.http("payments-api") as client, client.stream("GET", "/") as response, pytest.raises(OutOfTime):
         response.read()
     assert 0.3 < time.monotonic() - began < 0.8
 
-    async def streamed() -> None:
+    async def read_stream() -> None:
         async with integration.async_http("payments-api") as client, client.stream("GET", "/") as response:
             with pytest.raises(OutOfTime):
                 await response.aread()
 
     began = time.monotonic()
-    asyncio.run(streamed())
+    asyncio.run(read_stream())
     assert 0.3 < time.monotonic() - began < 0.8
 
 
-def test_a_stream_is_handed_over_as_it_comes(obeying: Obeying, provider: Provider) -> None:
-    provider.usual = Reply(drip_s=0.02, body=b"12345")
+def test_streamed_body_is_not_buffered(obeying: Obeying, provider: Provider) -> None:
+    provider.default_reply = Reply(drip_s=0.02, body=b"12345")
     with obeying().http("payments-api") as client, client.stream("GET", "/") as response:
         chunks = list(response.iter_bytes())
     # On a busy machine, two chunks may arrive before this process runs again, and are then read as one.
@@ -146,7 +146,7 @@ def test_an_expired_token_is_refreshed_once_and_the_call_goes_through(
     assert call(integration, "POST", credentials=credentials).status_code == 200
     provider.tokens = set()
     assert call(integration, "POST", credentials=credentials).status_code == 401
-    assert [each.headers["authorization"] for each in provider.seen] == [
+    assert [request.headers["authorization"] for request in provider.seen] == [
         "Bearer old",
         "Bearer old",
         "Bearer new",
@@ -161,38 +161,36 @@ def test_many_calls_refused_at_once_fetch_one_new_token(obeying: Obeying, provid
     provider.tokens = {"token-2"}
     with obeying().http("payments-api", credentials=credentials) as client:
         threads = [threading.Thread(target=client.get, args=("/",)) for _ in range(8)]
-        for each in threads:
-            each.start()
-        for each in threads:
-            each.join()
+        for thread in threads:
+            thread.start()
+        for thread in threads:
+            thread.join()
     assert len(fetched) == 2
 
 
-def test_an_asynchronous_fetch_serves_the_asynchronous_face(obeying: Obeying, provider: Provider) -> None:
+def test_async_fetch_works_with_the_async_client(obeying: Obeying, provider: Provider) -> None:
     async def fetch() -> str:
         return "fresh"
 
     provider.tokens = {"fresh"}
 
-    async def made() -> httpx.Response:
+    async def send() -> httpx.Response:
         async with obeying().async_http("payments-api", credentials=BearerToken(fetch)) as client:
             return await client.get("/")
 
-    assert asyncio.run(made()).status_code == 200
+    assert asyncio.run(send()).status_code == 200
 
 
-def test_the_breaker_opens_and_closes_again_and_is_one_for_both_faces(
-    obeying: Obeying, provider: Provider, call: Call
-) -> None:
+def test_breaker_is_shared_by_sync_and_async_clients(obeying: Obeying, provider: Provider, call: Call) -> None:
     integration = obeying(circuit_breaker={"minimum_calls": 4, "open_seconds": 1}, retry={"max_retries": 0})
-    provider.usual = Reply(500)
+    provider.default_reply = Reply(500)
     for _ in range(4):
         call(integration, "GET")
-    for face in (call, lambda i, m: i.http("payments-api").request(m, "/")):
+    for caller in (call, lambda i, m: i.http("payments-api").request(m, "/")):
         with pytest.raises(CircuitOpen, match="a trial follows in"):
-            face(integration, "GET")
+            caller(integration, "GET")
     assert len(provider.seen) == 4
-    provider.usual = Reply(200)
+    provider.default_reply = Reply(200)
     time.sleep(1.02)
     assert call(integration, "GET").status_code == 200
     assert (
@@ -200,7 +198,7 @@ def test_the_breaker_opens_and_closes_again_and_is_one_for_both_faces(
     )
 
 
-def test_our_own_errors_are_httpx_errors(call: Call, obeying: Obeying) -> None:
+def test_policy_errors_are_httpx_errors(call: Call, obeying: Obeying) -> None:
     integration = obeying(rate_limit={"burst_per_second": 1})
     call(integration, "GET")
     with pytest.raises(LimitReached) as caught:
@@ -209,11 +207,11 @@ def test_our_own_errors_are_httpx_errors(call: Call, obeying: Obeying) -> None:
     assert caught.value.request.method == "GET"
 
 
-def test_a_cancelled_call_hands_its_trial_back(obeying: Obeying, provider: Provider) -> None:
+def test_cancelled_call_returns_its_trial_permit(obeying: Obeying, provider: Provider) -> None:
     integration = obeying(circuit_breaker={"minimum_calls": 1, "open_seconds": 1}, retry={"max_retries": 0})
     provider.will(500, Reply(after_s=0.3))
 
-    async def cancelled() -> None:
+    async def cancel_trial() -> None:
         async with integration.async_http("payments-api") as client:
             await client.get("/")
             await asyncio.sleep(1.02)
@@ -221,14 +219,14 @@ def test_a_cancelled_call_hands_its_trial_back(obeying: Obeying, provider: Provi
                 await asyncio.wait_for(client.get("/"), 0.05)
             assert (await client.get("/")).status_code == 200
 
-    asyncio.run(cancelled())
+    asyncio.run(cancel_trial())
 
 
 @pytest.mark.parametrize(
     ("status", "level"),
     [(400, "ERROR"), (403, "CRITICAL"), (404, "WARNING"), (409, "INFO"), (422, "ERROR")],
 )
-def test_what_the_error_table_asks_for_is_logged_and_told(
+def test_error_table_action_is_logged_and_in_the_verdict(
     call: Call, obeying: Obeying, provider: Provider, caplog: pytest.LogCaptureFixture, status: int, level: str
 ) -> None:
     provider.will(status)
@@ -236,20 +234,16 @@ def test_what_the_error_table_asks_for_is_logged_and_told(
         response = call(obeying(), "POST")
     assert response.status_code == status and len(provider.seen) == 1
     assert response.extensions[VERDICT].action is not None
-    assert [each.levelname for each in caplog.records if "answered" in each.message] == [level]
+    assert [record.levelname for record in caplog.records if "answered" in record.message] == [level]
 
 
-def test_a_call_longer_than_its_callers_own_timeout_ends_earlier(
-    call: Call, obeying: Obeying, provider: Provider
-) -> None:
-    provider.usual = Reply(after_s=0.4)
+def test_callers_shorter_timeout_applies(call: Call, obeying: Obeying, provider: Provider) -> None:
+    provider.default_reply = Reply(after_s=0.4)
     with pytest.raises(httpx.ReadTimeout):
         call(obeying(retry={"max_retries": 0}), "GET", timeout=0.1)
 
 
-def test_a_new_address_is_followed_by_clients_that_are_there(
-    obeying: Obeying, provider: Provider, registry: Registry
-) -> None:
+def test_existing_clients_follow_a_new_address(obeying: Obeying, provider: Provider, registry: Registry) -> None:
     integration = obeying(endpoint="http://127.0.0.1:1/gone")
     with integration.http("payments-api") as client:
         with pytest.raises(httpx.ConnectError):
@@ -260,7 +254,7 @@ def test_a_new_address_is_followed_by_clients_that_are_there(
     assert provider.seen[0].path == "/v2/x"
 
 
-def test_a_contract_that_is_not_there_is_named(obeying: Obeying) -> None:
+def test_missing_contract_or_address_is_reported(obeying: Obeying) -> None:
     integration = obeying(endpoint=None)
     with pytest.raises(NoSettings, match="no contract 'refunds'; it has: payments-api"):
         integration.http("refunds").get("/")
@@ -268,7 +262,7 @@ def test_a_contract_that_is_not_there_is_named(obeying: Obeying) -> None:
         integration.http("payments-api").get("/")
 
 
-def test_a_given_address_goes_before_that_of_the_settings(obeying: Obeying, provider: Provider) -> None:
+def test_base_url_takes_precedence_over_the_settings(obeying: Obeying, provider: Provider) -> None:
     with obeying(endpoint=None).http("payments-api", base_url=f"{provider.url}/here") as client:
         assert client.get("x").status_code == 200
     assert provider.seen[0].path == "/here/x"
@@ -279,7 +273,7 @@ def test_compressed_bodies_and_uploads_in_pieces_work(call: Call, obeying: Obeyi
 
     provider.will(500, Reply(headers={"Content-Encoding": "gzip"}, body=gzip.compress(b"hello")))
     assert call(obeying(), "POST", content=b"some bytes").text == "hello"
-    assert [each.body for each in provider.seen] == [b"some bytes"] * 2
+    assert [request.body for request in provider.seen] == [b"some bytes"] * 2
 
 
 def test_a_connection_that_opens_while_its_client_closes_is_closed(

@@ -14,7 +14,7 @@ from sdk_contract.registry import Registry
 
 CONTRACT = Path(sdk_contract.__file__).parents[1]
 # Only the calls, to keep this fast. To run every case, use the command itself: python -m sdk_contract.
-BOTH_FACES = [each for each in CASES if each.about == "calls"]
+CALL_CASES = [case for case in CASES if case.about == "calls"]
 
 
 @pytest.fixture(autouse=True)
@@ -23,31 +23,35 @@ def found_by_harnesses(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("PYTHONPATH", os.pathsep.join([str(source), str(CONTRACT)]))
 
 
-def command(name: str) -> list[str]:
+def build_command(name: str) -> list[str]:
     return [sys.executable, str(CONTRACT / f"harness_{name}.py")]
 
 
 def test_the_python_sdk_passes_every_case() -> None:
-    results = list(run(command("python"), CASES, {}, jobs=8))
-    assert [(each.case.name, each.problem or each.skipped) for each in results if each.problem or each.skipped] == []
+    results = list(run(build_command("python"), CASES, {}, jobs=8))
+    assert [
+        (outcome.case.name, outcome.problem or outcome.skipped)
+        for outcome in results
+        if outcome.problem or outcome.skipped
+    ] == []
     assert len(results) > 50
 
 
-def test_its_asynchronous_face_makes_calls_the_same_way() -> None:
-    results = run(command("python"), BOTH_FACES, {"face": "async"}, jobs=8)
-    assert [(each.case.name, each.problem) for each in results if each.problem] == []
+def test_async_client_passes_the_call_cases() -> None:
+    results = run(build_command("python"), CALL_CASES, {"face": "async"}, jobs=8)
+    assert [(outcome.case.name, outcome.problem) for outcome in results if outcome.problem] == []
 
 
-def test_an_sdk_that_obeys_nothing_fails() -> None:
+def test_sdk_that_ignores_its_settings_fails_the_suite() -> None:
     calls = ("forced open and", "retries as often", "breaker opens", "full limit", "one key", "after is waited")
     needs_more = (*calls, "effect once", "rolls back")
-    cases = [each for each in CASES if any(words in each.name for words in needs_more)]
-    results = list(run(command("naive"), cases, {}, jobs=8))
-    assert [each.case.name for each in results if not each.problem] == []
+    cases = [case for case in CASES if any(words in case.name for words in needs_more)]
+    results = list(run(build_command("naive"), cases, {}, jobs=8))
+    assert [outcome.case.name for outcome in results if not outcome.problem] == []
     assert len(results) == len(needs_more)
 
 
-def test_a_stopped_registry_does_not_answer_on_a_connection_that_was_kept_alive(registry: Registry) -> None:
+def test_stopped_registry_closes_keep_alive_connections(registry: Registry) -> None:
     with httpx.Client(base_url=registry.url) as client:
         assert client.get("/api/v1/keys").status_code == 200
         registry.stop()

@@ -28,7 +28,7 @@ def pay(cursor: sqlite3.Cursor) -> None:
     cursor.execute("INSERT INTO payments VALUES ('o-1')")
 
 
-def paid(database: sqlite3.Connection) -> int:
+def count_payments(database: sqlite3.Connection) -> int:
     return int(database.execute("SELECT count(*) FROM payments").fetchone()[0])
 
 
@@ -37,44 +37,44 @@ def test_the_second_delivery_is_a_duplicate(database: sqlite3.Connection) -> Non
     assert process_once(database, "e-1", "payers", pay) == "duplicate"
     assert process_once(database, "e-1", "mailers", pay) == "done", "each group for itself"
     assert process_once(database, "e-2", "payers", pay) == "done"
-    assert paid(database) == 3
+    assert count_payments(database) == 3
 
 
-def test_an_effect_that_fails_leaves_no_trace_and_is_done_the_next_time(database: sqlite3.Connection) -> None:
+def test_failed_effect_is_rolled_back_and_can_be_retried(database: sqlite3.Connection) -> None:
     with pytest.raises(RuntimeError, match="bank"):
-        process_once(database, "e-1", "payers", breaks)
-    assert paid(database) == 0
+        process_once(database, "e-1", "payers", pay_and_fail)
+    assert count_payments(database) == 0
     assert process_once(database, "e-1", "payers", pay) == "done"
 
 
-def breaks(cursor: sqlite3.Cursor) -> None:
+def pay_and_fail(cursor: sqlite3.Cursor) -> None:
     pay(cursor)
     raise RuntimeError("no connection to the bank")
 
 
-ENDS: list[dict[str, Any]] = [{"isolation_level": None}]
+COMMIT_MODES: list[dict[str, Any]] = [{"isolation_level": None}]
 """The arguments that open a connection with and without autocommit."""
 if sys.version_info >= (3, 12):
-    ENDS += [{"autocommit": True}, {"autocommit": False}]
+    COMMIT_MODES += [{"autocommit": True}, {"autocommit": False}]
 
 
-@pytest.mark.parametrize("ends", ENDS, ids=str)
-def test_a_connection_that_commits_by_itself_loses_nothing(
-    database: sqlite3.Connection, tmp_path: Path, ends: dict[str, Any]
+@pytest.mark.parametrize("options", COMMIT_MODES, ids=str)
+def test_autocommit_connection_loses_nothing(
+    database: sqlite3.Connection, tmp_path: Path, options: dict[str, Any]
 ) -> None:
-    connection = sqlite3.connect(tmp_path / "orders.db", timeout=0, **ends)
+    connection = sqlite3.connect(tmp_path / "orders.db", timeout=0, **options)
     with pytest.raises(RuntimeError, match="bank"):
-        process_once(connection, "e-1", "payers", breaks)
-    assert paid(database) == 0
+        process_once(connection, "e-1", "payers", pay_and_fail)
+    assert count_payments(database) == 0
     assert process_once(connection, "e-1", "payers", pay) == "done"
     assert process_once(connection, "e-1", "payers", pay) == "duplicate"
-    assert paid(database) == 1, "and it is committed"
+    assert count_payments(database) == 1, "and it is committed"
     assert forget(connection, timedelta(seconds=-5)) == 1
     connection.close()
 
 
 @pytest.mark.parametrize("level", ["", None], ids=["as usual", "by itself"])
-def test_what_its_caller_began_is_theirs_to_end(tmp_path: Path, level: Any) -> None:
+def test_open_transaction_of_the_caller_is_refused(tmp_path: Path, level: Any) -> None:
     connection = sqlite3.connect(tmp_path / "orders.db", isolation_level=level)
     connection.execute(schema())
     connection.execute("CREATE TABLE payments (order_id text)")
@@ -85,28 +85,28 @@ def test_what_its_caller_began_is_theirs_to_end(tmp_path: Path, level: Any) -> N
     with pytest.raises(RuntimeError, match="commit it or roll it back before"):
         forget(connection, timedelta(hours=1))
     connection.rollback()
-    assert paid(connection) == 0
+    assert count_payments(connection) == 0
     assert process_once(connection, "e-1", "payers", pay) == "done"
     connection.close()
 
 
-def begins_anew(cursor: sqlite3.Cursor) -> None:
+def restart_transaction(cursor: sqlite3.Cursor) -> None:
     cursor.connection.rollback()
     pay(cursor)
 
 
-ENDING = (lambda cursor: cursor.connection.rollback(), lambda cursor: cursor.connection.commit(), begins_anew)
+ENDING = (lambda cursor: cursor.connection.rollback(), lambda cursor: cursor.connection.commit(), restart_transaction)
 
 
 @pytest.mark.parametrize("effect", ENDING, ids=["rolls back", "commits", "begins anew"])
-def test_an_effect_that_ends_its_transaction_is_told_and_never_done(database: sqlite3.Connection, effect: Any) -> None:
+def test_effect_that_ends_the_transaction_raises(database: sqlite3.Connection, effect: Any) -> None:
     with pytest.raises(RuntimeError, match="the effect committed or rolled back"):
         process_once(database, "e-1", "payers", effect)
     assert not database.in_transaction
-    assert paid(database) == 0
+    assert count_payments(database) == 0
 
 
-def test_an_effect_may_undo_a_part_of_itself(database: sqlite3.Connection) -> None:
+def test_effect_can_roll_back_to_a_savepoint(database: sqlite3.Connection) -> None:
     def effect(cursor: sqlite3.Cursor) -> None:
         pay(cursor)
         cursor.execute("SAVEPOINT again")
@@ -116,10 +116,10 @@ def test_an_effect_may_undo_a_part_of_itself(database: sqlite3.Connection) -> No
 
     assert process_once(database, "e-1", "payers", effect) == "done"
     assert process_once(database, "e-1", "payers", effect) == "duplicate"
-    assert paid(database) == 1
+    assert count_payments(database) == 1
 
 
-class Untold(sqlite3.Connection):
+class NoRowcountConnection(sqlite3.Connection):
     """A connection whose cursors don't report how many rows a statement changed, as some drivers do, or as in pipeline
     mode.
     """
@@ -131,21 +131,21 @@ class Untold(sqlite3.Connection):
         return super().cursor(self.Cursor)
 
 
-class Silent:
+class NoAutocommitConnection:
     """A connection that doesn't reveal whether it commits automatically."""
 
     __module__ = "sqlite3"
 
 
-def test_what_cannot_tell_what_it_did_is_refused_and_never_a_duplicate(tmp_path: Path) -> None:
-    connection = sqlite3.connect(tmp_path / "orders.db", factory=Untold)
+def test_driver_without_rowcount_or_autocommit_is_refused(tmp_path: Path) -> None:
+    connection = sqlite3.connect(tmp_path / "orders.db", factory=NoRowcountConnection)
     connection.execute(schema())
     with pytest.raises(TypeError, match="does not say whether the id was new"):
         process_once(connection, "e-1", "payers", pay)
     assert not connection.execute("SELECT * FROM processed_events").fetchall()
     connection.close()
     with pytest.raises(TypeError, match="do not tell their autocommit"):
-        process_once(Silent(), "e-1", "payers", pay)
+        process_once(NoAutocommitConnection(), "e-1", "payers", pay)
 
 
 def test_ids_older_than_the_window_are_forgotten(database: sqlite3.Connection) -> None:
@@ -155,7 +155,7 @@ def test_ids_older_than_the_window_are_forgotten(database: sqlite3.Connection) -
     assert process_once(database, "e-1", "payers", pay) == "done"
 
 
-def test_what_cannot_be_an_event_or_a_table_is_refused(database: sqlite3.Connection) -> None:
+def test_invalid_event_id_table_or_connection_is_refused(database: sqlite3.Connection) -> None:
     with pytest.raises(ValueError, match="needs an id"):
         process_once(database, "", "payers", pay)
     with pytest.raises(ValueError, match="is not a table's name"):
@@ -164,6 +164,6 @@ def test_what_cannot_be_an_event_or_a_table_is_refused(database: sqlite3.Connect
         process_once(object(), "e", "payers", pay)
 
 
-def test_the_asynchronous_face_needs_an_asynchronous_connection() -> None:
+def test_async_api_needs_an_async_connection() -> None:
     with pytest.raises(TypeError, match="not supported"):
         asyncio.run(process_once_async(object(), "e", "g", lambda cursor: asyncio.sleep(0)))

@@ -20,17 +20,17 @@ from sdk_contract.registry import INTEGRATION, TOKEN, Key, Registry, Release
 DAY_S = 86_400
 
 
-def test_a_change_is_obeyed_within_a_second(registry: Registry, connect: Connect) -> None:
+def test_change_is_applied_after_a_hint(registry: Registry, connect: Connect) -> None:
     registry.publish(1)
     integration = connect().integration(INTEGRATION)
     wait_until(lambda: is_listening(integration))
     for number in range(2, 6):
         newest = registry.publish(number)
-        took = wait_until(lambda etag=newest.etag: (held := integration.held) and held.etag == etag)  # type: ignore[misc]
+        took = wait_until(lambda etag=newest.etag: (current := integration.held) and current.etag == etag)  # type: ignore[misc]
         assert took < 1, took
 
 
-def test_without_a_stream_the_next_question_brings_it(registry: Registry, connect: Connect) -> None:
+def test_change_arrives_by_polling_without_a_stream(registry: Registry, connect: Connect) -> None:
     registry.has_stream = False
     registry.publish(1)
     clock = Clock()
@@ -73,7 +73,7 @@ KINDS = (
 
 
 @pytest.mark.parametrize("kind", KINDS)
-def test_in_trouble_what_is_held_stays_in_force_and_the_next_good_release_is_taken(
+def test_invalid_response_is_ignored_and_the_next_release_is_applied(
     registry: Registry, connect: Connect, trouble: dict[str, Callable[[Release], Release]], kind: str
 ) -> None:
     registry.publish(1)
@@ -81,10 +81,10 @@ def test_in_trouble_what_is_held_stays_in_force_and_the_next_good_release_is_tak
     registry.serve(trouble[kind](registry.release(2)))
     asked(sdk, registry)
     assert integration.settings.release == 1
-    assert kept_number(sdk, INTEGRATION) == 1
+    assert get_stored_release(sdk, INTEGRATION) == 1
     registry.publish(3)
     asked(sdk, registry)
-    assert (integration.settings.release, integration.refused, kept_number(sdk, INTEGRATION)) == (3, None, 3)
+    assert (integration.settings.release, integration.refused, get_stored_release(sdk, INTEGRATION)) == (3, None, 3)
 
 
 @pytest.mark.parametrize(
@@ -103,23 +103,21 @@ def test_a_refused_release_is_reported_with_its_reason(
     wait_until(lambda: is_listening(integration))
     registry.publish(**{"number": 6, **changes})
     wait_until(lambda: integration.refused)
-    wait_until(lambda: told(registry)["refused"])
-    assert told(registry)["refused"]["reason"].startswith(reason)
-    assert told(registry)["refused"]["release"] == changes.get("number", 6)
-    assert (told(registry)["release"], integration.settings.release) == (5, 5)
+    wait_until(lambda: get_last_report(registry)["refused"])
+    assert get_last_report(registry)["refused"]["reason"].startswith(reason)
+    assert get_last_report(registry)["refused"]["release"] == changes.get("number", 6)
+    assert (get_last_report(registry)["release"], integration.settings.release) == (5, 5)
 
 
-def test_a_restored_registry_is_followed_since_its_epoch_rose(registry: Registry, connect: Connect) -> None:
+def test_restored_registry_with_a_higher_epoch_is_followed(registry: Registry, connect: Connect) -> None:
     registry.publish(9)
     sdk, integration = settled(registry, connect)
     registry.publish(3, epoch=2)
     asked(sdk, registry)
-    assert (integration.settings.release, kept_number(sdk, INTEGRATION)) == (3, 3)
+    assert (integration.settings.release, get_stored_release(sdk, INTEGRATION)) == (3, 3)
 
 
-def test_a_new_key_of_the_registry_is_fetched_but_a_pinned_one_is_all_there_is(
-    registry: Registry, connect: Connect
-) -> None:
+def test_new_key_is_fetched_unless_keys_are_pinned(registry: Registry, connect: Connect) -> None:
     registry.publish(1)
     pinned, before = settled(registry, connect, public_keys=dict(registry.keys))
     trusting, after = settled(registry, connect)
@@ -132,9 +130,7 @@ def test_a_new_key_of_the_registry_is_fetched_but_a_pinned_one_is_all_there_is(
     assert "is not known here" in (before.refused or "")
 
 
-def test_defaults_give_way_to_the_bootstrap_file_that_to_the_last_good_one_and_that_to_the_server(
-    registry: Registry, tmp_path: Path
-) -> None:
+def test_precedence_is_server_then_cache_then_bootstrap_then_defaults(registry: Registry, tmp_path: Path) -> None:
     default = {INTEGRATION: {"contracts": {"payments-api": {"timeouts": {"total_ms": 111}}}}}
     folders = {"bootstrap_dir": tmp_path / "bootstrap", "cache_dir": tmp_path / "kept"}
     port, url = registry.port, registry.url
@@ -142,9 +138,13 @@ def test_defaults_give_way_to_the_bootstrap_file_that_to_the_last_good_one_and_t
     def start() -> tuple[str, int, int]:
         with Sdk(url, TOKEN, defaults=default, report=False, **folders) as sdk:  # type: ignore[arg-type]
             integration = sdk.integration(INTEGRATION, wait_s=3)
-            held = integration.held
-            assert held
-            return held.source, held.settings.release, held.settings.contracts["payments-api"].timeouts.total_ms
+            current = integration.held
+            assert current
+            return (
+                current.source,
+                current.settings.release,
+                current.settings.contracts["payments-api"].timeouts.total_ms,
+            )
 
     registry.stop()
     assert start() == ("defaults", 0, 111)
@@ -163,18 +163,18 @@ def test_defaults_give_way_to_the_bootstrap_file_that_to_the_last_good_one_and_t
     assert registry.port == port
 
 
-def test_a_spoiled_file_is_not_believed(registry: Registry, connect: Connect, tmp_path: Path) -> None:
+def test_tampered_cache_file_is_refused(registry: Registry, connect: Connect, tmp_path: Path) -> None:
     registry.publish(1)
     settled(registry, connect)
     path = tmp_path / "kept" / f"{INTEGRATION}.json"
-    whole = json.loads(path.read_text())
-    path.write_text(json.dumps(whole | {"body": whole["body"].replace("5000", "9000")}))
+    document = json.loads(path.read_text())
+    path.write_text(json.dumps(document | {"body": document["body"].replace("5000", "9000")}))
     registry.stop()
     with pytest.raises(NoSettings, match="nothing is known of orders-to-payments yet"):
         _ = connect().integration(INTEGRATION, wait_s=0.1).settings
 
 
-def test_a_registry_that_is_down_at_the_start_is_found_once_it_is_up(registry: Registry, connect: Connect) -> None:
+def test_registry_that_starts_later_is_found(registry: Registry, connect: Connect) -> None:
     registry.stop()
     sdk = connect(random=Hurried())
     integration = sdk.integration(INTEGRATION, wait_s=0.2)
@@ -185,21 +185,21 @@ def test_a_registry_that_is_down_at_the_start_is_found_once_it_is_up(registry: R
     assert integration.settings.release == 4
 
 
-def test_for_a_whole_day_without_a_registry_what_is_held_is_obeyed_and_the_registry_is_asked_at_least_each_minute(
+def test_settings_stay_in_use_and_polling_continues_through_a_long_outage(
     registry: Registry, connect: Connect, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     registry.publish(1)
     clock, attempts = Clock(), []
     sdk, integration = settled(registry, connect, clock=clock, random=Random(5))
 
-    def unreachable(*asked: object) -> None:
+    def raise_unreachable(*args: object) -> None:
         attempts.append(clock.now)
         raise Away("no answer of the registry")
 
-    began = clock.now
-    with monkeypatch.context() as away:
-        away.setattr(Remote, "settings", unreachable)
-        while clock.now - began < DAY_S:
+    started = clock.now
+    with monkeypatch.context() as patch:
+        patch.setattr(Remote, "settings", raise_unreachable)
+        while clock.now - started < DAY_S:
             clock.wait(sdk.turn())
             assert integration.settings.release == 1
     assert max(later - earlier for earlier, later in pairwise(attempts)) <= 60
@@ -211,9 +211,7 @@ def test_for_a_whole_day_without_a_registry_what_is_held_is_obeyed_and_the_regis
 
 
 @pytest.mark.parametrize("status", [401, 403])
-def test_a_refused_token_slows_to_five_minutes_but_never_stops(
-    registry: Registry, connect: Connect, status: int
-) -> None:
+def test_refused_token_slows_polling_without_stopping(registry: Registry, connect: Connect, status: int) -> None:
     registry.publish(1)
     clock = Clock()
     sdk, integration = settled(registry, connect, clock=clock)
@@ -223,7 +221,7 @@ def test_a_refused_token_slows_to_five_minutes_but_never_stops(
     for _ in range(60):
         waits.append(sdk.turn())
         clock.now += waits[-1]
-    assert all(240 <= each <= 360 for each in waits) and integration.settings.release == 1
+    assert all(240 <= wait <= 360 for wait in waits) and integration.settings.release == 1
     registry.status = None
     registry.publish(2)
     clock.now += 360
@@ -232,7 +230,7 @@ def test_a_refused_token_slows_to_five_minutes_but_never_stops(
     assert 24 <= sdk.turn() <= 36
 
 
-def test_a_hint_for_what_is_held_asks_nothing(registry: Registry, connect: Connect) -> None:
+def test_hint_for_the_current_release_causes_no_request(registry: Registry, connect: Connect) -> None:
     release = registry.publish(1)
     integration = connect().integration(INTEGRATION)
     wait_until(lambda: is_listening(integration))
@@ -243,27 +241,25 @@ def test_a_hint_for_what_is_held_asks_nothing(registry: Registry, connect: Conne
     assert len(registry.asked) == before and integration.settings.release == 1
 
 
-def test_a_stream_that_goes_on_names_what_is_new_so_that_nothing_need_be_asked(
-    registry: Registry, connect: Connect
-) -> None:
+def test_resumed_stream_announces_changes_without_extra_requests(registry: Registry, connect: Connect) -> None:
     registry.publish(1)
     integration = connect().integration(INTEGRATION)
     wait_until(lambda: registry.streams == 1)
     registry.publish(2)
     wait_until(lambda: integration.settings.release == 2)
     time.sleep(0.7)  # the first connection may cause one more request, half a second after the last one
-    questions = len(registry.asked)
+    request_count = len(registry.asked)
     registry.cut_streams()
     wait_until(lambda: registry.streams == 2)
     time.sleep(0.5)
-    assert len(registry.asked) == questions
+    assert len(registry.asked) == request_count
     registry.cut_streams()
     registry.publish(3)
     wait_until(lambda: integration.settings.release == 3, seconds=9)  # the second reconnection may wait up to 8 s
-    assert len(registry.asked) == questions + 1
+    assert len(registry.asked) == request_count + 1
 
 
-def test_each_reconnect_is_a_conditional_question(registry: Registry, connect: Connect) -> None:
+def test_reconnecting_sends_a_conditional_request(registry: Registry, connect: Connect) -> None:
     release = registry.publish(1)
     integration = connect(random=Hurried()).integration(INTEGRATION)
     wait_until(lambda: is_listening(integration))
@@ -282,10 +278,10 @@ def test_breakers_and_counts_are_reported_as_they_change(registry: Registry, con
             client.get("/")
         with pytest.raises(Exception, match="circuit breaker is open"):
             client.get("/")
-    wait_until(lambda: told(registry)["breakers"].get("payments-api", {}).get("state") == "open")
+    wait_until(lambda: get_last_report(registry)["breakers"].get("payments-api", {}).get("state") == "open")
     [last] = registry.reports[-1:]
     assert last["instance"] == "orders-1" and last["sdk"].startswith("integration-registry-sdk-python/")
-    assert told(registry)["counters"]["payments-api"] == {
+    assert get_last_report(registry)["counters"]["payments-api"] == {
         "calls": 1,
         "failures": 1,
         "retries": 2,
@@ -304,8 +300,8 @@ def test_durations_are_reported_to_registries_that_accept_them(registry: Registr
     with integration.http("payments-api") as client, pytest.raises(Exception, match="refused"):
         client.get("/")
     integration.registry.report_soon()
-    wait_until(lambda: "latency" in told(registry)["counters"].get("payments-api", {}))
-    latency = told(registry)["counters"]["payments-api"]["latency"]
+    wait_until(lambda: "latency" in get_last_report(registry)["counters"].get("payments-api", {}))
+    latency = get_last_report(registry)["counters"]["payments-api"]["latency"]
     assert (len(latency["buckets"]), sum(latency["buckets"])) == (len(BUCKETS_MS) + 1, 1)
 
 
@@ -316,10 +312,10 @@ def test_an_override_forces_the_breaker_at_once(registry: Registry, connect: Con
     registry.publish(2, endpoint="http://127.0.0.1:1", circuit_breaker={"forced": "open"})
     wait_until(lambda: integration.settings.release == 2)
     # The first call comes after the report about the release, and needs a report of its own.
-    wait_until(lambda: told(registry)["release"] == 2)
+    wait_until(lambda: get_last_report(registry)["release"] == 2)
     with pytest.raises(Exception, match="held open by an override"), integration.http("payments-api") as client:
         client.get("/")
-    wait_until(lambda: told(registry)["breakers"].get("payments-api", {}).get("state") == "forced_open")
+    wait_until(lambda: get_last_report(registry)["breakers"].get("payments-api", {}).get("state") == "forced_open")
 
 
 def is_listening(integration: Integration) -> bool:
@@ -328,14 +324,14 @@ def is_listening(integration: Integration) -> bool:
     return sdk._reconnection.is_connected and 20 < integration._follower._cadence.due_at - sdk._clock() < 100
 
 
-def kept_number(sdk: Sdk, integration: str) -> int:
+def get_stored_release(sdk: Sdk, integration: str) -> int:
     assert sdk._store
-    kept = sdk._store.load(integration)
-    assert kept
-    return int(json.loads(kept.answer.body)["release"])
+    stored = sdk._store.load(integration)
+    assert stored
+    return int(json.loads(stored.answer.body)["release"])
 
 
-def told(registry: Registry) -> dict[str, Any]:
+def get_last_report(registry: Registry) -> dict[str, Any]:
     """Return the integration's part of the last report."""
     last: dict[str, Any] = registry.reports[-1]["integrations"][INTEGRATION] if registry.reports else {}
     return {"refused": None, "breakers": {}, "counters": {}, "release": None} | last

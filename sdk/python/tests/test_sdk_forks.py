@@ -52,7 +52,7 @@ os._exit(0)
 """
 
 
-def test_after_a_fork_each_process_follows_whatever_it_uses(registry: Registry, provider: Provider) -> None:
+def test_each_forked_process_follows_the_settings(registry: Registry, provider: Provider) -> None:
     registry.publish(1, endpoint=f"{provider.url}/first")
     source = Path(sys.modules["integration_registry"].__file__ or "").parents[1]
     command = [sys.executable, "-c", PROGRAM, registry.url, TOKEN, INTEGRATION]
@@ -61,16 +61,18 @@ def test_after_a_fork_each_process_follows_whatever_it_uses(registry: Registry, 
         assert process.stdout and process.stdout.readline() == "forked\n"
         wait_until(lambda: registry.streams >= 7, 8)
         release = registry.release(2, endpoint=f"{provider.url}/second")
-        registry.serve(registry.signed(with_topic(release.body)))
+        registry.serve(registry.signed(add_topic(release.body)))
         assert process.stdout.read() == "", "these did not follow"
-    ports = {each.port for each in provider.seen if "before" in each.path}
-    assert not ports & {each.port for each in provider.seen if "after" in each.path}, "a connection has one owner"
+    ports = {request.port for request in provider.seen if "before" in request.path}
+    assert not ports & {request.port for request in provider.seen if "after" in request.path}, (
+        "a connection has one owner"
+    )
 
 
-def test_a_process_that_was_forked_while_its_parent_asked_asks_by_itself(registry: Registry, connect: Connect) -> None:
+def test_process_forked_during_a_request_polls_by_itself(registry: Registry, connect: Connect) -> None:
     registry.publish(1)
     sdk, integration = settled(registry, connect)
-    integration._follower._cadence.asking(sdk._clock())
+    integration._follower._cadence.record_request(sdk._clock())
     assert sdk.turn() == float("inf"), "an answer is on its way"
     integration._follower.begin_anew("child")
     registry.publish(2)
@@ -88,6 +90,6 @@ def test_a_forked_process_is_not_part_of_its_parents_rollout(registry: Registry,
     assert integration.settings.revision == "1.1"
 
 
-def with_topic(body: bytes) -> dict[str, object]:
+def add_topic(body: bytes) -> dict[str, object]:
     document: dict[str, object] = json.loads(body)
     return document | {"topics": {"orders.events": {"dead_letter": "second"}}}

@@ -13,31 +13,31 @@ from integration_registry.settings import Limit
     steps=st.lists(st.floats(0, 0.3), min_size=1, max_size=120),
 )
 def test_never_more_than_the_limit_in_any_window(limit: int, seconds: int, steps: list[float]) -> None:
-    limiter, rule, now, taken = Limiter(), Limit("x", limit, seconds, "wait"), 0.0, []
+    limiter, rule, now, accepted_at = Limiter(), Limit("x", limit, seconds, "wait"), 0.0, []
     for step in steps:
         now += step * seconds
         if limiter.take([rule], now) is None:
-            taken.append(now)
-        assert sum(1 for each in taken if now - seconds < each <= now) <= limit
+            accepted_at.append(now)
+        assert sum(1 for at in accepted_at if now - seconds < at <= now) <= limit
 
 
 @given(limit=st.integers(1, 5), gaps=st.lists(st.floats(0, 0.9), min_size=5, max_size=30))
-def test_room_comes_when_it_was_said_and_at_most_a_fiftieth_late(limit: int, gaps: list[float]) -> None:
-    limiter, rule, now, taken = Limiter(), Limit("x", limit, 60, "wait"), 0.0, []
+def test_predicted_wait_is_sufficient_and_nearly_exact(limit: int, gaps: list[float]) -> None:
+    limiter, rule, now, accepted_at = Limiter(), Limit("x", limit, 60, "wait"), 0.0, []
     for gap in gaps:
         now += gap * 10
         full = limiter.take([rule], now)
         if full is None:
-            taken.append(now)
+            accepted_at.append(now)
         else:
-            exact = max(0.0, taken[-limit] + 60 - now)
+            exact = max(0.0, accepted_at[-limit] + 60 - now)
             assert exact <= full.room_in_s <= exact + 1.2 + 1e-6
             assert isinstance(limiter.take([rule], now + full.room_in_s + 1e-6), type(None))
-            taken.append(now + full.room_in_s + 1e-6)
-            now = taken[-1]
+            accepted_at.append(now + full.room_in_s + 1e-6)
+            now = accepted_at[-1]
 
 
-def test_a_call_that_one_limit_refuses_counts_under_none() -> None:
+def test_rejected_call_counts_under_no_limit() -> None:
     limiter = Limiter()
     burst, minute = Limit("burst", 1, 1, "wait"), Limit("minute", 2, 60, "reject_with_retry_after")
     assert limiter.take([burst, minute], 0.0) is None
@@ -48,7 +48,7 @@ def test_a_call_that_one_limit_refuses_counts_under_none() -> None:
     assert full and full.limit == minute and full.room_in_s == pytest.approx(56.6, abs=0.7)
 
 
-def test_a_higher_limit_holds_at_once_and_a_lower_one_counts_what_was_sent() -> None:
+def test_changed_limit_applies_to_the_existing_count() -> None:
     limiter = Limiter()
     for _ in range(3):
         assert limiter.take([Limit("m", 3, 60, "wait")], 0.0) is None

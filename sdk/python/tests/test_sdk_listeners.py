@@ -13,29 +13,29 @@ from sdk_contract.registry import Registry
 NAME = "orders-to-payments"
 
 
-def test_a_listener_hears_of_old_and_new_settings_until_it_is_removed(registry: Registry, connect: Connect) -> None:
+def test_listener_receives_old_and_new_settings_until_removed(registry: Registry, connect: Connect) -> None:
     registry.publish(1)
     sdk, integration = settled(registry, connect)
-    heard: list[Any] = []
-    remove = integration.on_change(lambda old, new: heard.append((old and old.release, new.release)))
+    changes: list[Any] = []
+    remove = integration.on_change(lambda old, new: changes.append((old and old.release, new.release)))
     asked(sdk, registry)
     for number in (2, 3):
         registry.publish(number)
         asked(sdk, registry)
-    wait_until(lambda: len(heard) == 2)
+    wait_until(lambda: len(changes) == 2)
     remove()
     remove()
     registry.publish(4)
     asked(sdk, registry)
-    assert integration.settings.release == 4 and heard == [(1, 2), (2, 3)]
+    assert integration.settings.release == 4 and changes == [(1, 2), (2, 3)]
 
 
-def test_a_listener_that_fails_or_hangs_holds_up_nothing(
+def test_failing_or_hanging_listener_blocks_nothing(
     registry: Registry, connect: Connect, caplog: pytest.LogCaptureFixture
 ) -> None:
     registry.publish(1)
     sdk, integration = settled(registry, connect)
-    go_on, heard = threading.Event(), []
+    go_on, releases = threading.Event(), []
 
     def hang(old: Settings | None, new: Settings) -> None:
         assert integration.settings.release >= new.release, "no lock is held, and the new settings are in force"
@@ -43,14 +43,14 @@ def test_a_listener_that_fails_or_hangs_holds_up_nothing(
         raise RuntimeError("the pool is gone")
 
     integration.on_change(hang)
-    integration.on_change(lambda old, new: heard.append(new.release))
+    integration.on_change(lambda old, new: releases.append(new.release))
     for number in (2, 3):
         registry.publish(number)
         asked(sdk, registry)
         assert integration.settings.release == number
     go_on.set()
-    wait_until(lambda: heard == [2, 3])
-    failures = [each.message for each in said(caplog) if each.levelname == "ERROR"]
+    wait_until(lambda: releases == [2, 3])
+    failures = [record.message for record in said(caplog) if record.levelname == "ERROR"]
     assert failures == [f"{NAME}: a listener failed on release {n}" for n in (2, 3)]
 
 
@@ -67,9 +67,7 @@ def offline() -> Iterator[OfflineRegistry]:
         assert threading.active_count() == threads
 
 
-def test_tests_need_no_registry_no_thread_and_no_network(
-    offline: OfflineRegistry, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_offline_registry_uses_no_thread_or_network(offline: OfflineRegistry, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr("socket.socket.connect", lambda *_: pytest.fail("the network was used"))
     answers = iter([503, 503, 200])
     provider = httpx.MockTransport(lambda request: httpx.Response(next(answers), text=str(request.url)))
@@ -82,9 +80,9 @@ def test_tests_need_no_registry_no_thread_and_no_network(
 
 
 def test_a_change_can_be_tried_without_a_registry(offline: OfflineRegistry) -> None:
-    heard: list[Any] = []
+    changes: list[Any] = []
     integration = offline.integration(NAME)
-    integration.on_change(lambda old, new: heard.append((old and old.release, new.release)))
+    integration.on_change(lambda old, new: changes.append((old and old.release, new.release)))
     offline.change(NAME, {"contracts": {}})
     offline.change(NAME, {"contracts": {}})
-    assert heard == [(0, 1), (1, 2)] and integration.settings.contracts == {}
+    assert changes == [(0, 1), (1, 2)] and integration.settings.contracts == {}

@@ -44,7 +44,7 @@ RECORD: dict[str, Any] = {
     ],
     "events": [{"name": "order.PLACED", "example": '{"id": "evt-1", "type": "com.example.order.placed.v1"}'}],
     "testing": {
-        "scenarios": [{"title": each, "kind": kind, "expected": expected} for each, kind, expected in SCENARIOS]
+        "scenarios": [{"title": title, "kind": kind, "expected": expected} for title, kind, expected in SCENARIOS]
     },
 }
 
@@ -66,13 +66,18 @@ def provider() -> Iterator[MockProvider]:
 
 def test_requests_get_the_examples_of_the_record(provider: MockProvider) -> None:
     with httpx.Client(base_url=provider.url) as client:
-        made = client.post("/payments", headers={"Idempotency-Key": "1"}, json={"amount": 5})
-        assert (made.status_code, made.json()) == (201, {"paymentId": "pay_1"})
+        created = client.post("/payments", headers={"Idempotency-Key": "1"}, json={"amount": 5})
+        assert (created.status_code, created.json()) == (201, {"paymentId": "pay_1"})
         assert client.get("/v1/payments/pay_1?full=1").status_code == 200
         assert client.get("/refunds").json() == {"error": "payments-api has no operation GET /refunds"}
         missing = client.post("/payments")
         assert (missing.status_code, missing.json()) == (400, {"error": "missing headers: Idempotency-Key"})
-    assert [each.operation for each in provider.requests] == ["create-payment", "get-payment", "", "create-payment"]
+    assert [request.operation for request in provider.requests] == [
+        "create-payment",
+        "get-payment",
+        "",
+        "create-payment",
+    ]
 
 
 def test_each_error_scenario_is_handled_as_the_settings_say(
@@ -104,15 +109,15 @@ def test_each_error_scenario_is_handled_as_the_settings_say(
 def test_a_duplicate_event_is_delivered_twice_and_processed_once(provider: MockProvider) -> None:
     provider.play("Duplicate event consumed")
     delivered = list(provider.events())
-    assert [each["id"] for each in delivered] == ["evt-1", "evt-1"]
+    assert [event["id"] for event in delivered] == ["evt-1", "evt-1"]
     database = sqlite3.connect(":memory:")
     database.execute(schema("processed_events"))
-    effects = [process_once(database, each["id"], "payers", lambda cursor: None) for each in delivered]
+    effects = [process_once(database, event["id"], "payers", lambda cursor: None) for event in delivered]
     assert effects == ["done", "duplicate"]
     database.close()
 
 
-def test_what_cannot_be_played_is_named(provider: MockProvider) -> None:
+def test_unplayable_scenario_or_contract_is_reported(provider: MockProvider) -> None:
     with pytest.raises(Unplayable, match="An order is paid; Provider returns 500"):
         provider.play("Something else")
     with pytest.raises(Unplayable, match="cannot tell"):
@@ -132,15 +137,15 @@ def test_programs_in_other_languages_choose_a_scenario_over_http(tmp_path: Path)
         try:
             assert running.stdout
             url = running.stdout.readline().split()[-1]
-            chosen = httpx.put(f"{url}/__scenario", content="Provider returns 500")
-            assert chosen.json()["scenario"] == "Provider returns 500"
+            response = httpx.put(f"{url}/__scenario", content="Provider returns 500")
+            assert response.json()["scenario"] == "Provider returns 500"
             assert httpx.get(f"{url}/payments/1").status_code == 500
             assert httpx.put(f"{url}/__scenario", content="No such one").status_code == 422
         finally:
             running.terminate()
 
 
-def test_the_command_names_what_is_wrong(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
+def test_mock_command_reports_invalid_input(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
     file = tmp_path / "record.json"
     file.write_text('{"contracts": []}')
     assert main(["mock", "--record", str(file)]) == 1

@@ -17,7 +17,7 @@ Obeying = Callable[..., Integration]
 Face = Callable[..., Any]
 
 
-def made(face: str, **options: Any) -> Any:
+def build_transport(face: str, **options: Any) -> Any:
     """Return an httpx transport for the synchronous or the asynchronous client."""
     return (httpx.HTTPTransport if face == "sync" else httpx.AsyncHTTPTransport)(**options)
 
@@ -25,9 +25,9 @@ def made(face: str, **options: Any) -> Any:
 OPTIONS: dict[str, Callable[[str, str], dict[str, Any]]] = {
     "proxy": lambda face, proxy: {"proxy": proxy},
     "proxy as an object": lambda face, proxy: {"proxy": httpx.Proxy(proxy, headers={"X-Through": "1"})},
-    "mounts": lambda face, proxy: {"mounts": {"all://": made(face)}},
-    "mounts beside a proxy": lambda face, proxy: {"proxy": proxy, "mounts": {"https://": made(face)}},
-    "transport": lambda face, proxy: {"transport": made(face, proxy=proxy)},
+    "mounts": lambda face, proxy: {"mounts": {"all://": build_transport(face)}},
+    "mounts beside a proxy": lambda face, proxy: {"proxy": proxy, "mounts": {"https://": build_transport(face)}},
+    "transport": lambda face, proxy: {"transport": build_transport(face, proxy=proxy)},
     "verify": lambda face, proxy: {"verify": ssl.create_default_context()},
     "no check of certificates": lambda face, proxy: {"verify": False},
     "timeout": lambda face, proxy: {"timeout": 2.0},
@@ -52,7 +52,7 @@ THROUGH_THE_PROXY = ("proxy", "proxy as an object", "mounts beside a proxy", "tr
 
 
 @pytest.mark.parametrize("name", OPTIONS)
-def test_the_settings_are_obeyed_with(
+def test_settings_apply_with_every_client_option(
     call: Call, obeying: Obeying, provider: Provider, monkeypatch: pytest.MonkeyPatch, name: str
 ) -> None:
     """The provider also acts as the proxy, which receives absolute URLs."""
@@ -63,29 +63,27 @@ def test_the_settings_are_obeyed_with(
     options = OPTIONS[name](call.face, provider.url)  # type: ignore[attr-defined]
     response = call(integration, "GET", "x", options=options)
     assert response.status_code == 200 and response.extensions[VERDICT].attempts == 3
-    is_through = {each.path.startswith("http://") for each in provider.seen}
+    is_through = {request.path.startswith("http://") for request in provider.seen}
     assert is_through == {name in THROUGH_THE_PROXY}
     with pytest.raises(httpx.TransportError, match="the limit requests_per_minute is reached"):
         call(integration, "GET", "x", options=OPTIONS[name](call.face, provider.url))  # type: ignore[attr-defined]
 
 
-def test_a_silent_provider_behind_a_proxy_holds_nobody_longer_than_stated(
-    call: Call, obeying: Obeying, provider: Provider
-) -> None:
-    provider.usual = Reply(drip_s=0.05, body=b"x" * 40)
+def test_timeouts_apply_behind_a_proxy(call: Call, obeying: Obeying, provider: Provider) -> None:
+    provider.default_reply = Reply(drip_s=0.05, body=b"x" * 40)
     integration = obeying(timeouts={"read_ms": 150, "total_ms": 200}, retry={"max_retries": 0})
     with pytest.raises(httpx.ReadTimeout):
         call(integration, "GET", options={"proxy": provider.url})
 
 
 def test_a_shorter_timeout_of_the_client_counts(call: Call, obeying: Obeying, provider: Provider) -> None:
-    provider.usual = Reply(after_s=0.4)
+    provider.default_reply = Reply(after_s=0.4)
     with pytest.raises(httpx.ReadTimeout):
         call(obeying(retry={"max_retries": 0}), "GET", options={"timeout": 0.1})
 
 
 @pytest.mark.parametrize("how", ["a context", "files"])
-def test_a_provider_may_have_a_private_authority_and_ask_for_a_certificate(
+def test_private_ca_and_client_certificate_work_for_providers(
     call: Call, obeying: Obeying, tmp_path: Path, how: str
 ) -> None:
     file, context = certified(tmp_path)
@@ -110,7 +108,7 @@ def test_an_unknown_option_is_refused(obeying: Obeying) -> None:
     integration.http("payments-api", transport=transport, verify=True, trust_env=True, http2=False).close()
 
 
-def test_http2_without_its_package_is_told_at_once(obeying: Obeying, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_http2_without_h2_fails_immediately(obeying: Obeying, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr("integration_registry.client.find_spec", lambda name: None)
     with pytest.raises(ImportError, match="pip install"):
         obeying().http("payments-api", http2=True)
@@ -129,15 +127,15 @@ def test_http2_without_its_package_is_told_at_once(obeying: Obeying, monkeypatch
 def test_mounts_are_chosen_as_httpx_chooses_them(url: str) -> None:
     places = ["all://", "http://", "all://*.example.com", "all://*example.com", "https://www.example.com:8443"]
     places += ["all://127.0.0.1", "http://*", "all://[::1]", "https://example.com", "all://*:8443"]
-    usual = httpx.MockTransport(lambda _: httpx.Response(200))
+    default = httpx.MockTransport(lambda _: httpx.Response(200))
     for start in range(len(places)):
         mounts = {place: httpx.MockTransport(lambda _: httpx.Response(200)) for place in places[start:]}
-        ours = Routes[httpx.BaseTransport](lambda _: usual, usual=usual, mounts=mounts)
-        with httpx.Client(transport=usual, mounts=mounts) as client:
+        ours = Routes[httpx.BaseTransport](lambda _: default, usual=default, mounts=mounts)
+        with httpx.Client(transport=default, mounts=mounts) as client:
             assert ours.to(httpx.URL(url)) is client._transport_for_url(httpx.URL(url))
 
 
-def test_a_place_without_a_scheme_is_refused() -> None:
+def test_mount_pattern_without_a_scheme_is_refused() -> None:
     with pytest.raises(ValueError, match="'https' is no place"):
         Pattern("https")
 
@@ -148,6 +146,6 @@ def test_paths_and_cookies_are_handled_as_by_httpx(endpoint: str) -> None:
     integration = OfflineRegistry({"orders": {"contracts": {"api": {"endpoint": endpoint}}}}).integration("orders")
     ours, bare = integration.http("api", transport=transport), httpx.Client(base_url=endpoint, transport=transport)
     for path in ("", "a", "/a/b/", "//other/a", "é", "../a", "a?b=1", "http://other/a"):
-        sent, expected = ours.get(path).request, bare.get(path).request
-        assert (sent.url, sent.headers.get("Cookie")) == (expected.url, expected.headers.get("Cookie"))
-        assert str(UUID(sent.headers["X-Request-ID"], version=4)) == sent.headers["X-Request-ID"]
+        actual, expected = ours.get(path).request, bare.get(path).request
+        assert (actual.url, actual.headers.get("Cookie")) == (expected.url, expected.headers.get("Cookie"))
+        assert str(UUID(actual.headers["X-Request-ID"], version=4)) == actual.headers["X-Request-ID"]

@@ -24,20 +24,18 @@ def pull(
     monkeypatch.setenv("REGISTRY_TOKEN", f"{TOKEN}\n")
     monkeypatch.setenv("REGISTRY_URL", registry.url)
 
-    def pulled(*arguments: str) -> tuple[int, str, str]:
+    def run_pull(*arguments: str) -> tuple[int, str, str]:
         try:
             code = main(["pull", "--to", str(tmp_path / "boot"), "--wait", "0", *arguments])
         except SystemExit as end:
             code = int(end.code or 0)
-        said = capsys.readouterr()
-        return code, said.out, said.err
+        captured = capsys.readouterr()
+        return code, captured.out, captured.err
 
-    return pulled
+    return run_pull
 
 
-def test_a_program_starts_from_what_was_pulled(
-    registry: Registry, pull: Pull, connect: Connect, tmp_path: Path
-) -> None:
+def test_program_starts_from_pulled_files(registry: Registry, pull: Pull, connect: Connect, tmp_path: Path) -> None:
     registry.publish(7)
     registry.publish(3, integration="orders-to-stock")
     file = tmp_path / "boot" / f"{INTEGRATION}.json"
@@ -46,22 +44,26 @@ def test_a_program_starts_from_what_was_pulled(
     assert out.splitlines()[0] == f"{file}: release 7 of production" and "orders-to-stock.json: release 3" in out
     assert file.stat().st_mode & 0o777 == 0o644, "the program runs as another user"
     registry.stop()
-    held = connect(bootstrap_dir=tmp_path / "boot").integration(INTEGRATION).held
-    assert held and (held.source, held.settings.release) == ("bootstrap", 7)
+    current = connect(bootstrap_dir=tmp_path / "boot").integration(INTEGRATION).held
+    assert current and (current.source, current.settings.release) == ("bootstrap", 7)
 
 
-def test_what_cannot_be_pulled_is_named_and_leaves_the_old_file(registry: Registry, pull: Pull, tmp_path: Path) -> None:
+def test_failed_pull_is_reported_and_keeps_the_old_file(registry: Registry, pull: Pull, tmp_path: Path) -> None:
     registry.publish(1)
     assert pull()[0] == 0
     registry.publish(2, retry={"max_retries": 99})
     code, out, err = pull(INTEGRATION, "no-such-one", "../x")
     assert code == 1 and out == ""
-    refused, unknown, wrong = err.splitlines()
-    assert "max_retries is 99" in refused and "404" in unknown and "not the name of an integration" in wrong
+    invalid_line, unknown_line, bad_name_line = err.splitlines()
+    assert (
+        "max_retries is 99" in invalid_line
+        and "404" in unknown_line
+        and "not the name of an integration" in bad_name_line
+    )
     assert b'\\"release\\":1' in (tmp_path / "boot" / f"{INTEGRATION}.json").read_bytes()
 
 
-def test_reasons_and_exit_codes(
+def test_errors_have_reasons_and_exit_codes(
     registry: Registry, pull: Pull, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     registry.publish(1)
@@ -91,9 +93,9 @@ def test_a_registry_that_is_starting_is_waited_for(
     assert pull(INTEGRATION, "--wait", "5")[0] == 0
 
 
-def test_it_is_a_command_with_help() -> None:
+def test_pull_command_has_help() -> None:
     source = Path(sys.modules["integration_registry"].__file__ or "").parents[1]
     command = [sys.executable, "-m", "integration_registry", "pull", "--help"]
-    said = subprocess.run(command, env=os.environ | {"PYTHONPATH": str(source)}, capture_output=True, text=True)
-    assert said.returncode == 0 and "REGISTRY_TOKEN" in said.stdout and "exit codes" in said.stdout
-    assert "--token " not in said.stdout, "a token among the arguments is in the list of processes"
+    process = subprocess.run(command, env=os.environ | {"PYTHONPATH": str(source)}, capture_output=True, text=True)
+    assert process.returncode == 0 and "REGISTRY_TOKEN" in process.stdout and "exit codes" in process.stdout
+    assert "--token " not in process.stdout, "a token among the arguments is in the list of processes"

@@ -25,14 +25,14 @@ EDGES: dict[str, Callable[[str], str]] = {
 
 @pytest.mark.parametrize("always", [False, True])
 @pytest.mark.parametrize("etag", EDGES.values(), ids=EDGES)
-def test_a_proxy_that_compresses_hinders_nothing(
+def test_settings_arrive_through_a_compressing_proxy(
     registry: Registry, connect: Connect, etag: Callable[[str], str], always: bool
 ) -> None:
     registry.edge = compressing(etag, always=always)
     registry.publish(1)
     sdk, integration = settled(registry, connect)
     asked(sdk, registry)
-    assert registry.asked[-1][1:] == (registry.held[INTEGRATION].etag, 304)
+    assert registry.asked[-1][1:] == (registry.releases[INTEGRATION].etag, 304)
     registry.publish(2)
     asked(sdk, registry)
     assert integration.settings.release == 2
@@ -40,25 +40,25 @@ def test_a_proxy_that_compresses_hinders_nothing(
 
 def test_the_registry_is_not_asked_to_compress() -> None:
     """A compressed event stream would be delayed until there is enough data to compress."""
-    asked: dict[str, str] = {}
+    encodings: dict[str, str] = {}
 
-    def answer(request: httpx.Request) -> httpx.Response:
-        asked[request.url.path] = request.headers["Accept-Encoding"]
+    def respond(request: httpx.Request) -> httpx.Response:
+        encodings[request.url.path] = request.headers["Accept-Encoding"]
         return httpx.Response(404)
 
-    with Sdk("http://registry.example", "t", transport=httpx.MockTransport(answer)) as sdk:
+    with Sdk("http://registry.example", "t", transport=httpx.MockTransport(respond)) as sdk:
         sdk.integration(INTEGRATION, wait_s=0)
-        wait_until(lambda: len(asked) == 2)
-    assert set(asked.values()) == {"identity"}
+        wait_until(lambda: len(encodings) == 2)
+    assert set(encodings.values()) == {"identity"}
 
 
-def test_a_proxy_that_forgets_what_is_held_makes_no_change_of_each_answer(
+def test_unchanged_settings_sent_again_are_not_a_change(
     registry: Registry, connect: Connect, caplog: pytest.LogCaptureFixture
 ) -> None:
     registry.publish(1)
     sdk, integration = settled(registry, connect)
     applied_at = integration._follower.applied_at
-    registry.held[INTEGRATION].etag = ""  # so that no If-None-Match matches
+    registry.releases[INTEGRATION].etag = ""  # so that no If-None-Match matches
     caplog.clear()
     with caplog.at_level(logging.INFO, "integration_registry"):
         asked(sdk, registry)
@@ -107,7 +107,7 @@ def test_a_function_is_asked_for_another_token_when_it_is_refused(registry: Regi
     assert (integration.settings.release, issued) == (2, [])
 
 
-def test_a_function_that_fails_is_named_without_what_it_says(registry: Registry) -> None:
+def test_failing_token_function_is_reported_without_its_message(registry: Registry) -> None:
     def fetch() -> str:
         raise RuntimeError(f"vault said {SECRET}")
 
@@ -120,11 +120,11 @@ def test_no_token_is_in_any_log_or_repr(registry: Registry, caplog: pytest.LogCa
     registry.publish(1)
     with caplog.at_level(logging.DEBUG), Sdk(registry.url, f"{SECRET}\n") as sdk:
         integration = sdk.integration(INTEGRATION)
-        shown = f"{sdk!r} {vars(sdk)} {vars(sdk._remote)} {vars(integration)} {integration.problem}"
+        representations = f"{sdk!r} {vars(sdk)} {vars(sdk._remote)} {vars(integration)} {integration.problem}"
         with pytest.raises(NoSettings, match="401") as caught:
             _ = integration.settings
     assert caplog.records
-    assert SECRET not in f"{caplog.text} {shown} {caught.value}"
+    assert SECRET not in f"{caplog.text} {representations} {caught.value}"
 
 
 # --- reasons -----------------------------------------------------------------------------------------------------
@@ -142,33 +142,33 @@ REASONS = {
 
 
 @pytest.mark.parametrize(("reply", "reason"), REASONS.values(), ids=REASONS)
-def test_the_last_reason_is_told_and_logged_once(
+def test_last_problem_is_exposed_and_logged_once(
     provider: Provider, caplog: pytest.LogCaptureFixture, reply: Reply, reason: str
 ) -> None:
-    provider.usual = reply
+    provider.default_reply = reply
     sdk = Sdk(provider.url, "t", report=False)
-    found = sdk._known(INTEGRATION)
+    integration = sdk._get_or_create(INTEGRATION)
     for _ in range(3):
-        found._follower._cadence.due_at = float("-inf")
+        integration._follower._cadence.due_at = float("-inf")
         sdk.turn()
     sdk.close()
-    assert found.problem and reason in found.problem
+    assert integration.problem and reason in integration.problem
     with pytest.raises(NoSettings) as caught:
-        _ = found.settings
+        _ = integration.settings
     assert reason in str(caught.value)
-    assert [(each.levelname, reason in each.message) for each in said(caplog)] == [("WARNING", True)]
+    assert [(record.levelname, reason in record.message) for record in said(caplog)] == [("WARNING", True)]
 
 
 # --- waiting -----------------------------------------------------------------------------------------------------
 
 
-def test_errors_within_the_time_to_wait_are_tried_again(registry: Registry, connect: Connect) -> None:
+def test_errors_within_the_wait_time_are_retried(registry: Registry, connect: Connect) -> None:
     registry.publish(1)
     registry.statuses.extend([503])
     assert connect(random=Hurried()).integration(INTEGRATION, wait_s=10).settings.release == 1
 
 
-def test_nobody_waits_where_there_are_settings_or_the_token_is_refused(registry: Registry, connect: Connect) -> None:
+def test_startup_does_not_wait_with_defaults_or_a_refused_token(registry: Registry, connect: Connect) -> None:
     registry.status = 503
     default: dict[str, Any] = {INTEGRATION: {"contracts": {}}}
     assert connect(defaults=default).integration(INTEGRATION, wait_s=600).held
@@ -183,7 +183,7 @@ def test_the_registry_is_reached_through_a_companys_proxy(
     registry: Registry, provider: Provider, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """The provider acts as the proxy. It receives absolute URLs, and refuses all requests."""
-    provider.usual = Reply(500)
+    provider.default_reply = Reply(500)
     monkeypatch.setenv("HTTP_PROXY", provider.url)
     monkeypatch.setenv("NO_PROXY", "")
     for options in ({"proxy": provider.url}, {"trust_env": True}):
@@ -198,7 +198,7 @@ def test_the_registry_is_reached_through_a_companys_proxy(
     assert not provider.seen, "the environment counts where it is asked for"
 
 
-def test_the_registry_may_have_a_private_authority_and_ask_for_a_certificate(tmp_path: Path) -> None:
+def test_private_ca_and_client_certificate_work_for_the_registry(tmp_path: Path) -> None:
     authority, context = certified(tmp_path)
     with Registry() as registry:
         registry.secure(context)
@@ -217,4 +217,4 @@ def test_threads_end_with_close(registry: Registry, connect: Connect) -> None:
     sdk = connect()
     sdk.integration(INTEGRATION)
     sdk.close()
-    wait_until(lambda: not [each for each in threading.enumerate() if each in sdk._threads])
+    wait_until(lambda: not [thread for thread in threading.enumerate() if thread in sdk._threads])

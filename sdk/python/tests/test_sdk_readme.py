@@ -15,24 +15,24 @@ def test_the_first_example_makes_a_call(registry: Registry, provider: Provider, 
     first: str = EXAMPLES[0]
     assert len(first.splitlines()) <= 10
     registry.publish(1, endpoint=provider.url)
-    here = first.replace("https://registry.example.com", registry.url).replace("/var/lib/orders", str(tmp_path))
-    known: dict[str, Any] = {"token": TOKEN}
-    exec(here, known)
-    assert known["response"].status_code == 200 and provider.seen[0].path == "/payments"
+    code = first.replace("https://registry.example.com", registry.url).replace("/var/lib/orders", str(tmp_path))
+    namespace: dict[str, Any] = {"token": TOKEN}
+    exec(code, namespace)
+    assert namespace["response"].status_code == 200 and provider.seen[0].path == "/payments"
     assert list((tmp_path / "settings").glob("*.json"))
-    known["payments"].close()
-    known["registry"].close()
+    namespace["payments"].close()
+    namespace["registry"].close()
 
 
 def test_the_example_for_tests_runs_without_a_registry() -> None:
-    [offline] = [each for each in EXAMPLES if "OfflineRegistry" in each]
-    known: dict[str, Any] = {}
-    exec(offline, known)
-    assert known["registry"].integration("orders-to-payments").settings.release == 1
+    [offline] = [example for example in EXAMPLES if "OfflineRegistry" in example]
+    namespace: dict[str, Any] = {}
+    exec(offline, namespace)
+    assert namespace["registry"].integration("orders-to-payments").settings.release == 1
 
 
 def test_links_lead_to_headings_of_this_page_or_to_the_web() -> None:
     headings = re.findall(r"^#+ (.*)$", README, re.MULTILINE)
-    anchors = {"#" + re.sub(r"[^\w -]", "", each.lower()).replace(" ", "-") for each in headings}
+    anchors = {"#" + re.sub(r"[^\w -]", "", heading.lower()).replace(" ", "-") for heading in headings}
     links = re.findall(r"\]\((.*?)\)", README)
-    assert links and [each for each in links if each not in anchors and not each.startswith("https://")] == []
+    assert links and [link for link in links if link not in anchors and not link.startswith("https://")] == []

@@ -40,22 +40,20 @@ def report(
     transport = httpx.MockTransport(respond)
     monkeypatch.setattr("integration_registry.__main__.connecting", lambda *_, **__: lambda: transport)
 
-    def reported(*arguments: str) -> tuple[int, str, str]:
+    def run_report(*arguments: str) -> tuple[int, str, str]:
         try:
             code = main(["report", "orders-to-payments", *arguments])
         except SystemExit as end:
             code = int(end.code or 0)
-        said = capsys.readouterr()
-        return code, said.out, said.err
+        captured = capsys.readouterr()
+        return code, captured.out, captured.err
 
-    return reported
+    return run_report
 
 
-def test_the_result_is_sent_and_a_failed_scenario_is_no_failed_command(
-    report: Report, sent: list[httpx.Request]
-) -> None:
-    given = ("--detail", "It stayed closed", "--link", "https://ci.example.com/7", "--version", "1.2")
-    assert report("--scenario", FAILS, "--failed", *given) == (0, f"{FAILS}: failed, version 1.2\n", "")
+def test_reporting_a_failed_scenario_exits_with_0(report: Report, sent: list[httpx.Request]) -> None:
+    arguments = ("--detail", "It stayed closed", "--link", "https://ci.example.com/7", "--version", "1.2")
+    assert report("--scenario", FAILS, "--failed", *arguments) == (0, f"{FAILS}: failed, version 1.2\n", "")
     [request] = sent
     assert (request.method, request.url.path) == ("POST", "/api/v1/integrations/orders-to-payments/scenario-results")
     result = {

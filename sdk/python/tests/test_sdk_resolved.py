@@ -4,7 +4,7 @@ from conftest import Connect, Hurried, wait_until
 from sdk_contract.registry import INTEGRATION, Registry
 
 
-def test_what_is_done_is_told(registry: Registry, connect: Connect) -> None:
+def test_resolved_attempts_are_reported(registry: Registry, connect: Connect) -> None:
     registry.publish(1)
     integration = connect().integration(INTEGRATION)
     for header in ("17", b"18", None, "", "x", "9" * 40):
@@ -13,7 +13,7 @@ def test_what_is_done_is_told(registry: Registry, connect: Connect) -> None:
     assert registry.resolved == [{"integration": INTEGRATION, "attempts": [17, 18]}]
 
 
-def test_what_was_not_heard_is_told_again(registry: Registry, connect: Connect) -> None:
+def test_failed_resolved_report_is_sent_again(registry: Registry, connect: Connect) -> None:
     registry.publish(1)
     registry.resolved_status = 500
     integration = connect(random=Hurried()).integration(INTEGRATION)

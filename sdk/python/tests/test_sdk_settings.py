@@ -14,21 +14,21 @@ DOCUMENT: dict[str, Any] = json.loads(Registry().release(7).body)
 CONTRACT = DOCUMENT["contracts"]["payments-api"]
 
 
-def changed(**changes: Any) -> bytes:
+def edit_document(**changes: Any) -> bytes:
     """Return the document with these values. A double underscore in a name leads one level down in the contract."""
     document = json.loads(json.dumps(DOCUMENT))
     for name, value in changes.items():
-        *way, last = name.split("__")
-        here = document["contracts"]["payments-api"] if way or name in {*CONTRACT, "endpoint"} else document
-        for step in way:
-            here = here.setdefault(step, {})
-        here[last] = value
+        *steps, last = name.split("__")
+        parent = document["contracts"]["payments-api"] if steps or name in {*CONTRACT, "endpoint"} else document
+        for step in steps:
+            parent = parent.setdefault(step, {})
+        parent[last] = value
     return json.dumps(document).encode()
 
 
-def test_what_a_release_says_is_read() -> None:
+def test_release_is_parsed() -> None:
     limits = {"requests_per_minute": 600, "burst_per_second": 20, "burst_action": "wait"}
-    settings = parse(changed(rate_limit={}, **{f"rate_limit__{name}": value for name, value in limits.items()}))
+    settings = parse(edit_document(rate_limit={}, **{f"rate_limit__{name}": value for name, value in limits.items()}))
     contract = settings.contracts["payments-api"]
     assert (settings.integration, settings.environment, settings.release) == ("orders-to-payments", "production", 7)
     assert contract.retry == Retry(2, (20, 40), "none", frozenset({429, 500, 502, 503}), True, 4_000)
@@ -41,28 +41,26 @@ def test_what_a_release_says_is_read() -> None:
     assert settings.topics["orders.events"].dead_letter == "orders.events.dlq"
 
 
-def test_what_is_absent_is_what_the_sdk_does_by_itself() -> None:
+def test_missing_values_use_the_sdk_defaults() -> None:
     contract = parse_defaults("x", {"contracts": {"a": {"endpoint": "http://a.example"}}}).contracts["a"]
     assert (contract.retry.max_retries, contract.breaker, contract.limits) == (0, None, ())
     assert contract.timeouts == Timeouts(1_000, 5_000, 60_000)
 
 
-def test_fields_of_later_versions_are_left_alone() -> None:
-    assert parse(changed(retry__hedging={"after_ms": 5}, later=[1, 2])).release == 7
+def test_unknown_fields_are_ignored() -> None:
+    assert parse(edit_document(retry__hedging={"after_ms": 5}, later=[1, 2])).release == 7
 
 
 @pytest.mark.parametrize(("field", "bound"), bounds.WHOLE.items())
 @pytest.mark.parametrize("wrong", ["below", "above", True, 1.5, "5", [], {}])
-def test_a_number_outside_its_bounds_refuses_the_release_and_is_named(
-    field: str, bound: tuple[int, int], wrong: Any
-) -> None:
+def test_out_of_bounds_number_is_refused_by_field(field: str, bound: tuple[int, int], wrong: Any) -> None:
     value = {"below": bound[0] - 1, "above": bound[1] + 1}.get(wrong, wrong) if isinstance(wrong, str) else wrong
     with pytest.raises(Unusable, match=rf"contracts\.payments-api\.{field.replace('.', '[.]')} "):
-        parse(changed(**{field.replace(".", "__"): value}))
+        parse(edit_document(**{field.replace(".", "__"): value}))
 
 
 @pytest.mark.parametrize(
-    ("changes", "named"),
+    ("changes", "message"),
     [
         ({"retry__delays_ms": [1, -1]}, r"retry\.delays_ms\[1\] is -1; it must be from 0"),
         ({"retry__delays_ms": [bounds.DAY_MS + 1]}, r"retry\.delays_ms\[0\]"),
@@ -86,9 +84,9 @@ def test_a_number_outside_its_bounds_refuses_the_release_and_is_named(
         ({"tracing": {"sampling_percent": "101"}}, r"tracing\.sampling_percent"),
     ],
 )
-def test_whatever_else_cannot_be_obeyed_refuses_the_release_and_is_named(changes: dict[str, Any], named: str) -> None:
-    with pytest.raises(Unusable, match=named):
-        parse(changed(**changes))
+def test_other_invalid_values_are_refused_by_field(changes: dict[str, Any], message: str) -> None:
+    with pytest.raises(Unusable, match=message):
+        parse(edit_document(**changes))
 
 
 @pytest.mark.parametrize(
@@ -107,7 +105,7 @@ def test_whatever_else_cannot_be_obeyed_refuses_the_release_and_is_named(changes
     ],
     ids=["empty", "null", "list", "html", "nan", "twice", "deep", "huge-number", "no-utf8", "long"],
 )
-def test_what_is_no_document_is_refused(body: bytes) -> None:
+def test_malformed_body_is_refused(body: bytes) -> None:
     with pytest.raises(Unusable):
         parse(body)
 
@@ -121,9 +119,9 @@ places = st.sampled_from(sorted([*(name.replace(".", "__") for name in bounds.WH
 
 
 @given(changes=st.dictionaries(places, values | st.integers(-2, 10), min_size=1, max_size=4))
-def test_no_document_whatever_puts_a_value_outside_the_bounds_into_force(changes: dict[str, Any]) -> None:
+def test_no_document_yields_an_out_of_bounds_value(changes: dict[str, Any]) -> None:
     try:
-        body = changed(**changes)
+        body = edit_document(**changes)
     except (KeyError, TypeError, AttributeError):
         assume(False)  # one change removed the parent of the next
     try:
@@ -131,17 +129,17 @@ def test_no_document_whatever_puts_a_value_outside_the_bounds_into_force(changes
     except Unusable:
         return
     for contract in settings.contracts.values():
-        held = {
+        numbers = {
             "retry.max_retries": contract.retry.max_retries,
             "timeouts.connect_ms": contract.timeouts.connect_ms,
             "timeouts.read_ms": contract.timeouts.read_ms,
             "timeouts.total_ms": contract.timeouts.total_ms,
-            **{f"rate_limit.{each.name}": each.calls for each in contract.limits},
+            **{f"rate_limit.{limit.name}": limit.calls for limit in contract.limits},
         }
         if contract.breaker:
             names = ("failure_percent", "window_seconds", "minimum_calls", "open_seconds", "half_open_calls")
-            held |= {f"circuit_breaker.{name}": getattr(contract.breaker, name) for name in names}
-        for name, value in held.items():
+            numbers |= {f"circuit_breaker.{name}": getattr(contract.breaker, name) for name in names}
+        for name, value in numbers.items():
             low, high = bounds.WHOLE[name]
             assert type(value) is int and low <= value <= high
-        assert all(0 <= each <= bounds.DAY_MS for each in contract.retry.delays_ms)
+        assert all(0 <= delay <= bounds.DAY_MS for delay in contract.retry.delays_ms)

@@ -24,14 +24,14 @@ TRACE, SPAN = "4bf92f3577b34da6a3ce929d0e0e4736", "00f067aa0ba902b7"
 @pytest.fixture
 def spans(monkeypatch: pytest.MonkeyPatch) -> Iterator[Callable[[], list[ReadableSpan]]]:
     """Return the finished spans of the program, which uses OpenTelemetry with its default sampler."""
-    kept, program = InMemorySpanExporter(), TracerProvider()
-    program.add_span_processor(SimpleSpanProcessor(kept))
+    exporter, program = InMemorySpanExporter(), TracerProvider()
+    program.add_span_processor(SimpleSpanProcessor(exporter))
     monkeypatch.setattr(telemetry, "_TRACER_PROVIDER", program)
-    yield lambda: list(kept.get_finished_spans())
+    yield lambda: list(exporter.get_finished_spans())
     program.shutdown()
 
 
-def sent_ids(provider: Provider) -> tuple[str, str, str]:
+def get_sent_ids(provider: Provider) -> tuple[str, str, str]:
     _, trace, span, flags = provider.seen[-1].headers["traceparent"].split("-")
     return trace, span, flags
 
@@ -43,24 +43,24 @@ def test_a_call_is_one_span_with_all_its_attempts(
     call(obeying(retry={"max_retries": 1, "on_statuses": [503], "delays_ms": [1]}), "GET", "/payments/1?card=4111")
     [span] = spans()
     assert (span.name, span.kind, span.parent) == ("GET payments-api", telemetry.SpanKind.CLIENT, None)
-    found = dict(span.attributes or {})
-    assert (found["http.response.status_code"], found["http.request.resend_count"]) == (200, 1)
-    assert found["url.full"] == f"{provider.url}/payments/1"
+    attributes = dict(span.attributes or {})
+    assert (attributes["http.response.status_code"], attributes["http.request.resend_count"]) == (200, 1)
+    assert attributes["url.full"] == f"{provider.url}/payments/1"
     assert span.context
-    assert sent_ids(provider) == (f"{span.context.trace_id:032x}", f"{span.context.span_id:016x}", "01")
+    assert get_sent_ids(provider) == (f"{span.context.trace_id:032x}", f"{span.context.span_id:016x}", "01")
 
 
-def test_a_span_belongs_to_that_of_the_program_or_to_the_incoming_request(
+def test_span_is_a_child_of_the_current_span_or_incoming_request(
     call: Call, obeying: Obeying, provider: Provider, spans: Spans
 ) -> None:
     integration = obeying()
-    with telemetry.get_tracer("program").start_as_current_span("checkout") as own:
+    with telemetry.get_tracer("program").start_as_current_span("checkout") as parent:
         call(integration, "GET")
-    child = next(each for each in spans() if each.name != "checkout")
-    assert child.parent and child.parent.span_id == own.get_span_context().span_id
+    child = next(span for span in spans() if span.name != "checkout")
+    assert child.parent and child.parent.span_id == parent.get_span_context().span_id
     with tracing(traceparent=f"00-{TRACE}-{SPAN}-01"):
         call(integration, "GET")
-    assert sent_ids(provider)[0] == TRACE
+    assert get_sent_ids(provider)[0] == TRACE
     last = spans()[-1]
     assert last.parent and f"{last.parent.span_id:016x}" == SPAN
 
@@ -87,5 +87,5 @@ def test_without_opentelemetry_the_headers_are_the_same(
     monkeypatch.setattr("integration_registry.spans.IS_INSTALLED", False)
     with tracing(traceparent=f"00-{TRACE}-{SPAN}-01"):
         call(obeying(), "GET")
-    trace, span, flags = sent_ids(provider)
+    trace, span, flags = get_sent_ids(provider)
     assert (trace, flags) == (TRACE, "01") and span != SPAN

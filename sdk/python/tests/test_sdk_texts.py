@@ -25,19 +25,19 @@ EVENTS = [Event("release", '{"a":1}\nmore', "7"), Event("message", "x", "8"), Ev
 def test_events_are_the_same_however_the_stream_is_cut(cuts: list[int]) -> None:
     edges = [0, *sorted(cuts), len(STREAM)]
     reader = Reader()
-    found: list[Event] = []
+    events: list[Event] = []
     for start, end in pairwise(edges):
-        found += reader.feed(STREAM[start:end])
-    assert (found, reader.last_id) == (EVENTS, "9")
+        events += reader.feed(STREAM[start:end])
+    assert (events, reader.last_id) == (EVENTS, "9")
 
 
-def test_the_wait_before_connecting_again_is_read_and_is_no_event() -> None:
+def test_retry_field_sets_the_delay_and_is_not_an_event() -> None:
     reader = Reader()
     assert reader.retry_ms is None
     assert not list(reader.feed(b"retry: 2400\nretry: soon\nretry: -1\n\n")) and reader.retry_ms == 2_400
 
 
-def test_a_stream_that_never_ends_a_line_is_none_of_ours() -> None:
+def test_oversized_line_or_event_is_refused() -> None:
     with pytest.raises(TooLong):
         list(Reader().feed(b"x" * (LONGEST + 1)))
     reader, line = Reader(), b"data: " + b"x" * 50_000 + b"\n"
@@ -73,13 +73,13 @@ def test_metrics_have_the_names_of_the_design_document(obeying: Callable[..., In
     with integration.http("payments-api") as client:
         client.get("/")
         client.get("/")
-    collector, own = Collector(integration.registry), CollectorRegistry()
+    collector, collector_registry = Collector(integration.registry), CollectorRegistry()
     collector.watch_lag("orders-to-payments", "orders.events", lambda: 12)
     collector.watch_dead_letters(
         "orders-to-payments", "orders.events.dlq", lambda: 1, metric="integration_payments_dlq_depth"
     )
-    own.register(collector)
-    lines = generate_latest(own).decode().splitlines()
+    collector_registry.register(collector)
+    lines = generate_latest(collector_registry).decode().splitlines()
     start = "integration_orders_to_payments"
     place = 'environment="production",integration="orders-to-payments"'
     for line in (

@@ -15,8 +15,8 @@ from sdk_contract.provider import Provider
 TRACE, SPAN = "4bf92f3577b34da6a3ce929d0e0e4736", "00f067aa0ba902b7"
 
 
-def sent(own: dict[str, str] | None = None, **incoming: str) -> httpx.Headers:
-    headers = httpx.Headers(own)
+def build_headers(existing: dict[str, str] | None = None, **incoming: str) -> httpx.Headers:
+    headers = httpx.Headers(existing)
     with tracing(**incoming):
         add_headers(headers, Tracing(), Random(1))
     return headers
@@ -33,10 +33,10 @@ def sent(own: dict[str, str] | None = None, **incoming: str) -> httpx.Headers:
         (f"cc-{TRACE}-{SPAN}-00-what-comes-later", "00"),
     ],
 )
-def test_a_trace_goes_on_with_a_span_of_ours(traceparent: str, flags: str) -> None:
-    headers = sent(traceparent=traceparent, tracestate="congo=t61rcWkgMzE,rojo=1")
-    version, trace, span, told = headers["traceparent"].split("-")
-    assert (version, trace, told) == ("00", TRACE, flags) and span != SPAN
+def test_incoming_trace_continues_with_a_new_span(traceparent: str, flags: str) -> None:
+    headers = build_headers(traceparent=traceparent, tracestate="congo=t61rcWkgMzE,rojo=1")
+    version, trace, span, sent_flags = headers["traceparent"].split("-")
+    assert (version, trace, sent_flags) == ("00", TRACE, flags) and span != SPAN
     assert headers["tracestate"] == "congo=t61rcWkgMzE,rojo=1"
 
 
@@ -53,24 +53,22 @@ def test_a_trace_goes_on_with_a_span_of_ours(traceparent: str, flags: str) -> No
         "",
     ],
 )
-def test_what_is_no_trace_begins_another_without_its_state(traceparent: str) -> None:
-    headers = sent(traceparent=traceparent, tracestate="congo=t61rcWkgMzE")
+def test_invalid_traceparent_starts_a_new_trace_without_state(traceparent: str) -> None:
+    headers = build_headers(traceparent=traceparent, tracestate="congo=t61rcWkgMzE")
     assert len(headers["traceparent"]) == 55 and TRACE not in headers["traceparent"]
     assert "tracestate" not in headers
 
 
-def test_a_state_that_no_header_can_carry_and_one_of_another_trace_are_left_out() -> None:
-    assert "tracestate" not in sent(traceparent=f"00-{TRACE}-{SPAN}-01", tracestate="a=1\r\nX: 2")
-    own = {"traceparent": f"00-{'1' * 32}-{SPAN}-01"}
-    headers = sent(own, traceparent=f"00-{TRACE}-{SPAN}-01", tracestate="a=1")
-    assert headers["traceparent"] == own["traceparent"] and "tracestate" not in headers
+def test_invalid_or_foreign_tracestate_is_dropped() -> None:
+    assert "tracestate" not in build_headers(traceparent=f"00-{TRACE}-{SPAN}-01", tracestate="a=1\r\nX: 2")
+    existing = {"traceparent": f"00-{'1' * 32}-{SPAN}-01"}
+    headers = build_headers(existing, traceparent=f"00-{TRACE}-{SPAN}-01", tracestate="a=1")
+    assert headers["traceparent"] == existing["traceparent"] and "tracestate" not in headers
 
 
-def test_a_key_is_bare_or_as_the_draft_has_it(
-    call: Call, obeying: Callable[..., Integration], provider: Provider
-) -> None:
+def test_idempotency_key_is_bare_or_quoted(call: Call, obeying: Callable[..., Integration], provider: Provider) -> None:
     integration = obeying()
     call(integration, "POST")
     call(integration, "POST", options={"quoted_keys": True})
-    bare, quoted = (each.headers["idempotency-key"] for each in provider.seen)
+    bare, quoted = (request.headers["idempotency-key"] for request in provider.seen)
     assert UUID(bare) and (quoted[0], quoted[-1]) == ('"', '"') and UUID(quoted[1:-1])

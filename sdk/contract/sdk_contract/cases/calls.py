@@ -2,7 +2,7 @@
 
 import time
 
-from ..bench import LATE_S, PATIENCE_S, WITHIN_S, Bench, case, each
+from ..bench import LATE_S, PATIENCE_S, WITHIN_S, Bench, case, case_per_variant
 from ..provider import Reply
 
 DATE_FORMS = {
@@ -15,16 +15,16 @@ DATE_FORMS = {
 @case("calls")
 def it_retries_as_often_and_as_late_as_stated(bench: Bench) -> None:
     bench.obey(retry={"max_retries": 2, "delays_ms": [100, 300]})
-    bench.provider.usual = Reply(503)
+    bench.provider.default_reply = Reply(503)
     assert bench.call("POST")["status"] == 503
-    first, second, third = (each.at for each in bench.provider.seen)
+    first, second, third = (request.at for request in bench.provider.seen)
     assert 0.1 <= second - first < 0.1 + LATE_S and 0.3 <= third - second < 0.3 + LATE_S
 
 
 @case("calls")
 def a_status_that_is_not_listed_is_not_retried(bench: Bench) -> None:
     bench.obey()
-    bench.provider.usual = Reply(418)
+    bench.provider.default_reply = Reply(418)
     assert bench.call()["status"] == 418
     assert len(bench.provider.seen) == 1
 
@@ -35,7 +35,7 @@ def a_call_has_one_key_and_the_next_another(bench: Bench) -> None:
     bench.provider.will(500, 200)
     bench.call("POST")
     bench.call("POST")
-    first, again, other = (each.headers.get("idempotency-key") for each in bench.provider.seen)
+    first, again, other = (request.headers.get("idempotency-key") for request in bench.provider.seen)
     assert first and first == again and other and other != first
 
 
@@ -44,13 +44,13 @@ def a_key_of_the_caller_is_kept(bench: Bench) -> None:
     bench.obey()
     bench.provider.will(500, 200)
     bench.call("POST", headers={"Idempotency-Key": "order-1"})
-    assert [each.headers.get("idempotency-key") for each in bench.provider.seen] == ["order-1"] * 2
+    assert [request.headers.get("idempotency-key") for request in bench.provider.seen] == ["order-1"] * 2
 
 
-@each("calls", ("500", "no answer", "a cut connection"))
+@case_per_variant("calls", ("500", "no answer", "a cut connection"))
 def an_unsafe_call_without_a_key_is_not_repeated(bench: Bench, after: str) -> None:
     bench.obey(idempotent=False, timeouts={"read_ms": 1_000})
-    bench.provider.usual = {
+    bench.provider.default_reply = {
         "500": Reply(500),
         "no answer": Reply(after_s=3),
         "a cut connection": Reply(cut=True),
@@ -67,7 +67,7 @@ def retry_after_is_waited_for(bench: Bench) -> None:
     assert 1.0 <= bench.provider.seen[1].at - bench.provider.seen[0].at < 1.0 + LATE_S
 
 
-@each("calls", DATE_FORMS)
+@case_per_variant("calls", DATE_FORMS)
 def a_retry_after_date_is_read_as_utc(bench: Bench, form: str) -> None:
     bench.obey()
     for offset_s, status in ((-600, 200), (600, 429)):
@@ -86,16 +86,16 @@ def a_slow_failure_does_not_shorten_the_next_attempt(bench: Bench) -> None:
 @case("calls")
 def a_retry_after_beyond_the_total_time_ends_the_call(bench: Bench) -> None:
     bench.obey()
-    bench.provider.usual = Reply(429, {"Retry-After": "3600"})
+    bench.provider.default_reply = Reply(429, {"Retry-After": "3600"})
     began = time.monotonic()
     assert bench.call()["status"] == 429
     assert time.monotonic() - began < LATE_S and len(bench.provider.seen) == 1
 
 
-@each("calls", ("400", "403", "404", "409", "422"))
+@case_per_variant("calls", ("400", "403", "404", "409", "422"))
 def what_the_error_table_calls_final_is_not_repeated(bench: Bench, status: str) -> None:
     bench.obey(retry={"retry_on_statuses": [int(status), 500]})
-    bench.provider.usual = Reply(int(status))
+    bench.provider.default_reply = Reply(int(status))
     assert bench.call()["status"] == int(status)
     assert len(bench.provider.seen) == 1
 
@@ -106,7 +106,7 @@ def credentials_are_refreshed_once(bench: Bench) -> None:
     bench.start(credentials=["old", "new", "newest"])
     bench.provider.tokens = {"new"}
     assert bench.call("POST")["status"] == 200
-    assert [each.headers["authorization"] for each in bench.provider.seen] == ["Bearer old", "Bearer new"]
+    assert [request.headers["authorization"] for request in bench.provider.seen] == ["Bearer old", "Bearer new"]
     bench.provider.tokens = set()
     assert bench.call("POST")["status"] == 401
     assert len(bench.provider.seen) == 4
@@ -131,7 +131,7 @@ def a_cut_connection_is_retried(bench: Bench) -> None:
 @case("calls")
 def a_dripping_body_ends_with_the_attempt(bench: Bench) -> None:
     bench.obey(retry={"max_retries": 0, "attempt_timeout_ms": 300})
-    bench.provider.usual = Reply(drip_s=0.05, body=b"x" * 200)
+    bench.provider.default_reply = Reply(drip_s=0.05, body=b"x" * 200)
     began = time.monotonic()
     assert bench.call()["error"] == "timeout"
     assert time.monotonic() - began < 0.3 + LATE_S
@@ -141,7 +141,7 @@ def a_dripping_body_ends_with_the_attempt(bench: Bench) -> None:
 def the_total_time_bounds_all_attempts(bench: Bench) -> None:
     timeouts = {"read_ms": 200, "total_ms": 500}
     bench.obey(retry={"max_retries": 10, "delays_ms": [10]}, timeouts=timeouts)
-    bench.provider.usual = Reply(after_s=3)
+    bench.provider.default_reply = Reply(after_s=3)
     began = time.monotonic()
     assert bench.call()["error"] == "timeout"
     assert time.monotonic() - began < 0.5 + LATE_S
@@ -167,7 +167,7 @@ def the_breaker_closes_only_after_all_its_trials(bench: Bench) -> None:
     bench.obey(circuit_breaker=breaker, retry={"max_retries": 1})
     bench.provider.will(500, 500)
     bench.call()
-    bench.within(PATIENCE_S, lambda: bench.state()["breakers"]["payments-api"] == "half_open", "the trials begin")
+    bench.wait_until(PATIENCE_S, lambda: bench.state()["breakers"]["payments-api"] == "half_open", "the trials begin")
     states = []
     for _ in range(5):
         assert bench.call()["status"] == 200
@@ -178,7 +178,7 @@ def the_breaker_closes_only_after_all_its_trials(bench: Bench) -> None:
 @case("calls")
 def a_failed_trial_opens_it_again(bench: Bench) -> None:
     bench.obey(circuit_breaker={"minimum_calls": 1, "open_seconds": 1}, retry={"max_retries": 5})
-    bench.provider.usual = Reply(500)
+    bench.provider.default_reply = Reply(500)
     bench.call()
     assert len(bench.provider.seen) == 1, "an open breaker ends the retries as well"
     time.sleep(1.05)
@@ -201,12 +201,12 @@ def a_breaker_is_forced_open_and_closed(bench: Bench) -> None:
     bench.obey()
     bench.listening()
     bench.publish(2, circuit_breaker={"forced": "open"})
-    bench.within(WITHIN_S, lambda: bench.state()["release"] == 2, "release 2")
+    bench.wait_until(WITHIN_S, lambda: bench.state()["release"] == 2, "release 2")
     assert bench.call()["error"] == "circuit_open" and bench.provider.seen == []
     time.sleep(0.5)
     bench.publish(3, circuit_breaker={"forced": "closed", "minimum_calls": 1}, retry={"max_retries": 0})
-    bench.within(WITHIN_S, lambda: bench.state()["release"] == 3, "release 3")
-    bench.provider.usual = Reply(500)
+    bench.wait_until(WITHIN_S, lambda: bench.state()["release"] == 3, "release 3")
+    bench.provider.default_reply = Reply(500)
     for _ in range(5):
         assert bench.call()["status"] == 500
 
@@ -284,7 +284,7 @@ def an_open_breaker_stays_open_when_its_settings_change(bench: Bench) -> None:
     bench.change(2, circuit_breaker={"minimum_calls": 2, "open_seconds": 90})
     assert bench.call()["error"] == "circuit_open"
     bench.change(3, circuit_breaker={"minimum_calls": 2, "open_seconds": 1})
-    bench.within(PATIENCE_S, lambda: bench.call().get("status") == 200, "a trial after the shorter time")
+    bench.wait_until(PATIENCE_S, lambda: bench.call().get("status") == 200, "a trial after the shorter time")
 
 
 @case("calls")

@@ -3,7 +3,7 @@
 import ssl
 from dataclasses import replace
 
-from ..bench import PATIENCE_S, Bench, case, each
+from ..bench import PATIENCE_S, Bench, case, case_per_variant
 from ..certificates import server_context, write_certificate
 from ..provider import Provider
 from ..registry import TOKEN
@@ -15,19 +15,19 @@ INVALID = {
 }
 
 
-@each("connections", INVALID, "problems")
+@case_per_variant("connections", INVALID, "problems")
 def an_invalid_option_is_refused_without_showing_the_token(bench: Bench, option: str) -> None:
     assert "reg_" not in bench.start(**INVALID[option])["invalid"]
 
 
-@each("connections", ("401", "404", "html"), "problems")
+@case_per_variant("connections", ("401", "404", "html"), "problems")
 def a_call_without_settings_says_why(bench: Bench, reason: str) -> None:
     if reason == "html":
         bench.registry.serve(replace(bench.registry.release(1), body=b"<p>Sign in", content_type="text/html"))
     else:
         bench.registry.status = int(reason)
     bench.start(wait_s=0)
-    bench.within(PATIENCE_S, lambda: reason in bench.call()["message"].lower(), "the reason")
+    bench.wait_until(PATIENCE_S, lambda: reason in bench.call()["message"].lower(), "the reason")
     assert bench.call()["error"] == "no_settings"
 
 
@@ -40,14 +40,14 @@ def a_new_token_in_the_file_ends_the_wait_after_a_refusal(bench: Bench) -> None:
     assert bench.state()["release"] is None
     file.write_text(f"{TOKEN}\n")
     bench.harness.ask("skip", seconds=11)
-    bench.uses(1)
+    bench.wait_for_release(1)
 
 
 @case("connections")
 def a_redirect_of_the_registry_is_not_followed(bench: Bench) -> None:
     bench.registry.serve(replace(bench.registry.release(1), status=307, more={"Location": bench.provider.url}))
     bench.start(wait_s=0)
-    bench.within(PATIENCE_S, lambda: len(bench.registry.asked) > 1, "a second request")
+    bench.wait_until(PATIENCE_S, lambda: len(bench.registry.asked) > 1, "a second request")
     assert bench.provider.seen == []
 
 
@@ -56,7 +56,7 @@ def settings_arrive_and_are_obeyed_through_proxies(bench: Bench) -> None:
     with Provider() as direct:
         bench.publish(1, endpoint=direct.url)
         bench.start(url=direct.url, registry_proxy=bench.registry.url, provider_proxy=bench.provider.url)
-        bench.uses(1)
+        bench.wait_for_release(1)
         bench.provider.will(500, 500, 200)
         assert bench.call()["status"] == 200
         assert (len(bench.provider.seen), direct.seen) == (3, [])

@@ -3,7 +3,7 @@
 import time
 from typing import Any
 
-from ..bench import LATE_S, PATIENCE_S, Bench, case, each
+from ..bench import LATE_S, PATIENCE_S, Bench, case, case_per_variant
 from ..provider import Provider, Reply
 
 
@@ -31,7 +31,7 @@ def a_redirect_within_the_origin_keeps_credentials_method_and_key(bench: Bench) 
 def a_redirect_to_another_origin_gets_no_credentials(bench: Bench) -> None:
     _start(bench, redirects="follow", credentials=["secret", "renewed"])
     with Provider() as other:
-        bench.provider.usual = Reply(302, {"Location": f"{other.url}/first"})
+        bench.provider.default_reply = Reply(302, {"Location": f"{other.url}/first"})
         other.will(Reply(302, {"Location": "/second"}), 401)
         assert bench.call()["status"] == 401
     assert _list_tokens(bench.provider) == ["Bearer secret"], "another origin can't refuse the credentials"
@@ -59,7 +59,7 @@ def a_url_of_another_origin_gets_no_credentials(bench: Bench) -> None:
 @case("calls", "redirects")
 def the_total_time_bounds_all_redirects(bench: Bench) -> None:
     _start(bench, redirects="follow", changes={"timeouts": {"total_ms": 700}})
-    bench.provider.usual = Reply(302, {"Location": "/again"}, after_s=0.3)
+    bench.provider.default_reply = Reply(302, {"Location": "/again"}, after_s=0.3)
     started_at = time.monotonic()
     assert bench.call().get("error") == "timeout"
     assert time.monotonic() - started_at < 0.7 + LATE_S
@@ -68,7 +68,7 @@ def the_total_time_bounds_all_redirects(bench: Bench) -> None:
 @case("calls", "redirects")
 def endless_redirects_are_an_error(bench: Bench) -> None:
     _start(bench, redirects="follow")
-    bench.provider.usual = Reply(302, {"Location": "/again"})
+    bench.provider.default_reply = Reply(302, {"Location": "/again"})
     assert bench.call().get("error") == "redirect"
     assert len(bench.provider.seen) == 21
     assert _read_outcomes(bench) == (1, 1)
@@ -91,11 +91,11 @@ def a_call_with_redirects_counts_once(bench: Bench) -> None:
     assert _read_outcomes(bench) == (1, 0)
 
 
-@each("calls", ("301", "302", "307", "308"))
+@case_per_variant("calls", ("301", "302", "307", "308"))
 def a_redirect_that_is_not_followed_is_a_failed_call(bench: Bench, status: str) -> None:
     bench.obey()
     with Provider() as other:
-        bench.provider.usual = Reply(int(status), {"Location": other.url})
+        bench.provider.default_reply = Reply(int(status), {"Location": other.url})
         answer = bench.call("POST")
     assert answer.get("status") == int(status) or answer.get("error") == "redirect"
     assert other.seen == []
@@ -105,7 +105,7 @@ def a_redirect_that_is_not_followed_is_a_failed_call(bench: Bench, status: str) 
 @case("calls", "redirects")
 def a_redirect_that_the_caller_asked_for_is_no_failure(bench: Bench) -> None:
     _start(bench, redirects="return")
-    bench.provider.usual = Reply(302, {"Location": "/download"})
+    bench.provider.default_reply = Reply(302, {"Location": "/download"})
     assert bench.call()["status"] == 302
     assert _read_outcomes(bench) == (1, 0)
 

@@ -3,7 +3,7 @@
 import time
 from typing import Any
 
-from ..bench import LATE_S, PATIENCE_S, Bench, case, each
+from ..bench import LATE_S, PATIENCE_S, Bench, case, case_per_variant
 from ..provider import Reply
 from ..registry import INTEGRATION
 
@@ -14,10 +14,10 @@ LAST_REPORT_S = 2.0
 @case("reports")
 def it_reports_what_it_obeys(bench: Bench) -> None:
     bench.obey()
-    bench.within(3, lambda: bench.reported().get("release") == 1, "a report of release 1")
+    bench.wait_until(3, lambda: bench.get_last_report().get("release") == 1, "a report of release 1")
     last = bench.registry.reports[-1]
     assert last["instance"] == "bench-1" and last["sdk"] and last["started_at"]
-    assert len(bench.reported()["content_hash"]) == 64 and bench.reported()["applied_at"]
+    assert len(bench.get_last_report()["content_hash"]) == 64 and bench.get_last_report()["applied_at"]
 
 
 @case("reports")
@@ -25,18 +25,20 @@ def it_reports_what_it_refuses_and_why(bench: Bench) -> None:
     bench.obey()
     bench.listening()
     bench.publish(2, retry={"max_retries": 1_000})
-    bench.within(3, lambda: (bench.reported().get("refused") or {}).get("release") == 2, "a report of the refusal")
-    assert "max_retries" in bench.reported()["refused"]["reason"] and bench.reported()["release"] == 1
+    bench.wait_until(
+        3, lambda: (bench.get_last_report().get("refused") or {}).get("release") == 2, "a report of the refusal"
+    )
+    assert "max_retries" in bench.get_last_report()["refused"]["reason"] and bench.get_last_report()["release"] == 1
 
 
 @case("reports")
 def it_reports_a_breaker_that_opens_and_what_it_counted(bench: Bench) -> None:
     bench.obey(circuit_breaker={"minimum_calls": 2}, retry={"max_retries": 0})
-    bench.provider.usual = Reply(500)
+    bench.provider.default_reply = Reply(500)
     bench.call()
     bench.call()
     is_open = {"payments-api": "open"}
-    bench.within(3, lambda: _breakers(bench) == is_open, "a report of the open breaker")
+    bench.wait_until(3, lambda: _get_breaker_states(bench) == is_open, "a report of the open breaker")
     counters = bench.stop_and_read_counters()
     assert (counters["calls"], counters["failures"], counters["retries"]) == (2, 2, 0)
 
@@ -46,7 +48,9 @@ def it_reports_a_breaker_that_is_forced_open(bench: Bench) -> None:
     bench.obey()
     bench.change(2, circuit_breaker={"forced": "open"})
     bench.call()
-    bench.within(PATIENCE_S, lambda: _breakers(bench) == {"payments-api": "forced_open"}, "a report of the breaker")
+    bench.wait_until(
+        PATIENCE_S, lambda: _get_breaker_states(bench) == {"payments-api": "forced_open"}, "a report of the breaker"
+    )
 
 
 @case("reports", "resolved")
@@ -54,7 +58,7 @@ def it_reports_a_redriven_message_as_resolved(bench: Bench) -> None:
     bench.obey()
     for attempt in (None, "not a number", "17"):
         bench.harness.ask("resolved", attempt=attempt)
-    bench.within(PATIENCE_S, lambda: bench.registry.resolved, "a report of the message")
+    bench.wait_until(PATIENCE_S, lambda: bench.registry.resolved, "a report of the message")
     assert bench.registry.resolved == [{"integration": INTEGRATION, "attempts": [17]}]
 
 
@@ -77,7 +81,7 @@ def an_older_registry_gets_only_the_counters_that_it_knows(bench: Bench) -> None
     assert "attempts" not in str(bench.registry.reports)
 
 
-@each("reports", ("the breaker", "a limit", "a limit that waits too long"))
+@case_per_variant("reports", ("the breaker", "a limit", "a limit that waits too long"))
 def a_rejected_call_has_no_latency(bench: Bench, rejected_by: str) -> None:
     bench.registry.report_answer["latency_buckets_ms"] = LATENCY_BUCKETS_MS
     changes: dict[str, dict[str, Any]] = {
@@ -86,7 +90,7 @@ def a_rejected_call_has_no_latency(bench: Bench, rejected_by: str) -> None:
         "a limit that waits too long": {"rate_limit": {"daily_quota": 1, "daily_action": "wait"}},
     }
     bench.obey(retry={"max_retries": 0}, **changes[rejected_by])
-    bench.provider.usual = Reply(500, after_s=0.06)
+    bench.provider.default_reply = Reply(500, after_s=0.06)
     for _ in range(4):
         bench.call()
     counters = bench.stop_and_read_counters()
@@ -98,7 +102,7 @@ def a_rejected_call_has_no_latency(bench: Bench, rejected_by: str) -> None:
 @case("reports", "resolved")
 def stopping_sends_a_last_report(bench: Bench) -> None:
     bench.obey()
-    bench.within(PATIENCE_S, bench.reported, "the first report")
+    bench.wait_until(PATIENCE_S, bench.get_last_report, "the first report")
     bench.call()
     bench.harness.ask("resolved", attempt="17")
     assert bench.stop_and_read_counters()["calls"] == 1
@@ -115,5 +119,5 @@ def stopping_waits_only_briefly_for_a_silent_registry(bench: Bench) -> None:
     assert time.monotonic() - started_at < LAST_REPORT_S + 2 * LATE_S
 
 
-def _breakers(bench: Bench) -> dict[str, str]:
-    return {name: each["state"] for name, each in bench.reported().get("breakers", {}).items()}
+def _get_breaker_states(bench: Bench) -> dict[str, str]:
+    return {name: breaker["state"] for name, breaker in bench.get_last_report().get("breakers", {}).items()}

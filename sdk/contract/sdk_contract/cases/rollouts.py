@@ -17,9 +17,9 @@ def _roll_out(bench: Bench, instance: str, *, max_retries: int) -> str:
     return str(new["content_hash"])
 
 
-def _attempts(bench: Bench) -> int:
+def _count_attempts(bench: Bench) -> int:
     bench.provider.forget()
-    bench.provider.usual = Reply(500)
+    bench.provider.default_reply = Reply(500)
     bench.call()
     return len(bench.provider.seen)
 
@@ -28,26 +28,28 @@ def _attempts(bench: Bench) -> int:
 def a_named_instance_uses_and_reports_the_new_version_until_the_next_release(bench: Bench) -> None:
     bench.obey()
     content_hash = _roll_out(bench, "bench-1", max_retries=0)
-    bench.within(PATIENCE_S, lambda: bench.reported().get("content_hash") == content_hash, "the new version's hash")
-    assert (_attempts(bench), bench.reported()["release"], bench.registry.features) == (1, 2, "rollouts")
+    bench.wait_until(
+        PATIENCE_S, lambda: bench.get_last_report().get("content_hash") == content_hash, "the new version's hash"
+    )
+    assert (_count_attempts(bench), bench.get_last_report()["release"], bench.registry.features) == (1, 2, "rollouts")
     bench.change(3)
-    assert _attempts(bench) == 3
+    assert _count_attempts(bench) == 3
 
 
 @case("rollouts")
 def another_instance_ignores_even_an_unsafe_rollout(bench: Bench) -> None:
     bench.obey()
     _roll_out(bench, "bench-2", max_retries=1_000)
-    bench.uses(2)
-    assert _attempts(bench) == 3
+    bench.wait_for_release(2)
+    assert _count_attempts(bench) == 3
 
 
 @case("rollouts", "rollouts")
 def a_named_instance_refuses_an_unsafe_rollout(bench: Bench) -> None:
     bench.obey()
     _roll_out(bench, "bench-1", max_retries=1_000)
-    bench.within(PATIENCE_S, lambda: bench.reported().get("refused"), "a report of the refusal")
-    assert (bench.reported()["refused"]["release"], bench.state()["release"]) == (2, 1)
+    bench.wait_until(PATIENCE_S, lambda: bench.get_last_report().get("refused"), "a report of the refusal")
+    assert (bench.get_last_report()["refused"]["release"], bench.state()["release"]) == (2, 1)
 
 
 @case("rollouts")
@@ -57,4 +59,4 @@ def a_shared_cache_does_not_spread_a_rollout(bench: Bench) -> None:
     bench.harness.ask("stop")
     bench.registry.stop()
     bench.start(instance="bench-2")
-    assert _attempts(bench) == 3
+    assert _count_attempts(bench) == 3

@@ -7,7 +7,7 @@ from dataclasses import replace
 from itertools import pairwise
 from typing import Any
 
-from ..bench import PATIENCE_S, WITHIN_S, Bench, case, each
+from ..bench import PATIENCE_S, WITHIN_S, Bench, case, case_per_variant
 from ..registry import INTEGRATION, TOKEN, Edge, Key, Release, compressing
 
 
@@ -24,7 +24,7 @@ def the_etag_is_sent_and_304_changes_nothing(bench: Bench) -> None:
     bench.start()
     bench.listening()
     bench.registry.cut_streams()
-    bench.within(5, lambda: bench.registry.asked[-1][1:] == (release.etag, 304), "a conditional question")
+    bench.wait_until(5, lambda: bench.registry.asked[-1][1:] == (release.etag, 304), "a conditional question")
     assert bench.state()["release"] == 1
 
 
@@ -33,11 +33,11 @@ def a_change_is_obeyed_within_a_second(bench: Bench) -> None:
     bench.obey()
     bench.listening()
     bench.publish(2)
-    bench.within(WITHIN_S, lambda: bench.state()["release"] == 2, "release 2")
+    bench.wait_until(WITHIN_S, lambda: bench.state()["release"] == 2, "release 2")
 
 
 @case("settings")
-def a_stream_that_ended_is_opened_again_when_the_registry_said(bench: Bench) -> None:
+def an_ended_stream_is_reopened_after_the_registrys_delay(bench: Bench) -> None:
     bench.registry.retry_ms = 3_000
     bench.obey()
     bench.listening()
@@ -46,12 +46,12 @@ def a_stream_that_ended_is_opened_again_when_the_registry_said(bench: Bench) -> 
     bench.registry.cut_streams()
     time.sleep(2.5)
     assert bench.registry.streams == streams, "it connected again too soon"
-    bench.within(3, lambda: bench.registry.streams > streams, "the next stream")
+    bench.wait_until(3, lambda: bench.registry.streams > streams, "the next stream")
     bench.publish(2)
-    bench.within(WITHIN_S, lambda: bench.state()["release"] == 2, "release 2")
+    bench.wait_until(WITHIN_S, lambda: bench.state()["release"] == 2, "release 2")
 
 
-LIES: dict[str, Callable[[Release], Release]] = {
+INVALID_RESPONSES: dict[str, Callable[[Release], Release]] = {
     "a page of HTML": lambda release: replace(release, body=b"<h1>Hello</h1>", content_type="text/html"),
     "HTML that says it is JSON": lambda release: replace(release, body=b"<h1>Hello</h1>"),
     "a body cut short": lambda release: replace(release, truncate=True),
@@ -62,11 +62,13 @@ LIES: dict[str, Callable[[Release], Release]] = {
 }
 
 
-@each("settings", LIES)
-def what_is_no_genuine_release_changes_nothing(bench: Bench, lie: str) -> None:
+@case_per_variant("settings", INVALID_RESPONSES)
+def what_is_no_genuine_release_changes_nothing(bench: Bench, variant: str) -> None:
     bench.obey()
     bench.listening()
-    bench.registry.serve(LIES[lie](bench.registry.release(2, endpoint=bench.provider.url, retry={"max_retries": 0})))
+    bench.registry.serve(
+        INVALID_RESPONSES[variant](bench.registry.release(2, endpoint=bench.provider.url, retry={"max_retries": 0}))
+    )
     time.sleep(0.6)
     assert bench.state()["release"] == 1
     bench.provider.will(500, 200)
@@ -81,13 +83,13 @@ PROXIES: dict[str, Edge] = {
 }
 
 
-@each("settings", PROXIES)
+@case_per_variant("settings", PROXIES)
 def settings_arrive_through_a_proxy_that_compresses(bench: Bench, proxy: str) -> None:
     bench.registry.edge = PROXIES[proxy]
     bench.obey()
     bench.listening()
     bench.publish(2)
-    bench.within(WITHIN_S, lambda: bench.state()["release"] == 2, "release 2")
+    bench.wait_until(WITHIN_S, lambda: bench.state()["release"] == 2, "release 2")
 
 
 UNSAFE: dict[str, dict[str, Any]] = {
@@ -100,7 +102,7 @@ UNSAFE: dict[str, dict[str, Any]] = {
 }
 
 
-@each("settings", UNSAFE)
+@case_per_variant("settings", UNSAFE)
 def an_unsafe_value_is_refused_though_it_is_signed(bench: Bench, value: str) -> None:
     bench.obey()
     bench.listening()
@@ -119,7 +121,7 @@ def a_lower_number_is_refused_unless_the_epoch_rose(bench: Bench) -> None:
     assert bench.state()["release"] == 7
     bench.publish(4, epoch=2)
     # The refused response may have made the SDK back off, for a minute at most.
-    bench.within(62, lambda: bench.state()["release"] == 4, "release 4 of the new epoch")
+    bench.wait_until(62, lambda: bench.state()["release"] == 4, "release 4 of the new epoch")
 
 
 @case("settings")
@@ -159,9 +161,9 @@ def a_spoiled_file_of_last_good_settings_is_not_believed(bench: Bench) -> None:
     bench.registry.stop()
     spoiled = 0
     for path in (entry for entry in bench.folder.rglob("*") if entry.is_file()):
-        whole = path.read_bytes()
-        path.write_bytes(whole.replace(b"5000", b"9000"))
-        spoiled += path.read_bytes() != whole
+        original = path.read_bytes()
+        path.write_bytes(original.replace(b"5000", b"9000"))
+        spoiled += path.read_bytes() != original
     assert spoiled, "the last good settings are in no file of cache_dir"
     bench.start(wait_s=0)
     assert bench.state()["release"] is None
@@ -175,7 +177,7 @@ def a_registry_that_comes_up_later_is_found(bench: Bench) -> None:
     bench.publish(1)
     bench.registry.start()
     # On a slow machine, a second request may have failed, after which the SDK backs off for a minute at most.
-    bench.within(62, lambda: bench.state()["release"] == 1, "release 1")
+    bench.wait_until(62, lambda: bench.state()["release"] == 1, "release 1")
 
 
 @case("settings")
@@ -191,14 +193,14 @@ def an_ill_registry_is_asked_less_and_less_often(bench: Bench) -> None:
     bench.publish(1)
     bench.start(clock=True)
     bench.registry.status = 503
-    gaps = _gaps(bench, 900)
+    gaps = _measure_gaps(bench, 900)
     assert max(gaps) > 30, f"it waited {max(gaps)} s at most"
     assert all(gap <= 61 for gap in gaps), "once a minute is the least"
     assert len(gaps) <= 60, f"it asked {len(gaps)} times in 15 minutes"
     bench.registry.status = None
-    _gaps(bench, 100)
+    _measure_gaps(bench, 100)
     bench.registry.status = 503
-    assert min(_gaps(bench, 250)) <= 4, "after a good answer it starts small again"
+    assert min(_measure_gaps(bench, 250)) <= 4, "after a good answer it starts small again"
 
 
 @case("settings")
@@ -235,10 +237,10 @@ def a_listener_is_called_once_per_change_even_if_another_fails(bench: Bench) -> 
     bench.obey()
     bench.change(2)
     bench.change(3)
-    bench.within(PATIENCE_S, lambda: bench.state()["changes"] == [[1, 2], [2, 3]], "both changes")
+    bench.wait_until(PATIENCE_S, lambda: bench.state()["changes"] == [[1, 2], [2, 3]], "both changes")
 
 
-@each("settings", ("any key", "another key pinned"), "files", "public_keys")
+@case_per_variant("settings", ("any key", "another key pinned"), "files", "public_keys")
 def a_bootstrap_file_is_verified_and_used(bench: Bench, trusted: str) -> None:
     release, other = bench.publish(4), Key()
     bench.registry.stop()
@@ -268,7 +270,7 @@ def a_cache_that_cannot_be_written_does_not_matter(bench: Bench) -> None:
     bench.change(2)
 
 
-def _gaps(bench: Bench, seconds: int) -> list[int]:
+def _measure_gaps(bench: Bench, seconds: int) -> list[int]:
     """Return the seconds between requests for settings, while the SDK's clock advances by `seconds`."""
     asked_at = []
     for second in range(seconds):

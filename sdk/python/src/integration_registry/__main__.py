@@ -49,11 +49,11 @@ exit codes: 0 yes; 1 no, or there was no answer; 2 the command is wrong
 
 
 def parser() -> argparse.ArgumentParser:
-    whole = argparse.ArgumentParser(
+    root = argparse.ArgumentParser(
         prog="python -m integration_registry", description="Live settings and design records."
     )
-    whole.add_argument("--version", action="version", version=VERSION)
-    commands = whole.add_subparsers(dest="command", required=True, metavar="COMMAND")
+    root.add_argument("--version", action="version", version=VERSION)
+    commands = root.add_subparsers(dest="command", required=True, metavar="COMMAND")
     pull = commands.add_parser(
         "pull",
         help="write the settings in force to files to start from, or design records with --records",
@@ -73,44 +73,48 @@ def parser() -> argparse.ArgumentParser:
     pull.add_argument(
         "--public-key", action="append", metavar="ID=HEX", help="believe this key alone; may be given several times"
     )
-    for name, told, text in (
+    for name, summary, text in (
         ("can-release", "check whether a version can be released", CAN_RELEASE),
         ("can-retire", "check whether an integration can be retired", CAN_RETIRE),
     ):
         check = commands.add_parser(
-            name, help=told, description=text, epilog=CHECKS, formatter_class=argparse.RawDescriptionHelpFormatter
+            name, help=summary, description=text, epilog=CHECKS, formatter_class=argparse.RawDescriptionHelpFormatter
         )
         check.add_argument("integration", metavar="INTEGRATION")
         _add_registry(check)
         if name == "can-release":
             check.add_argument("--to", required=True, metavar="ENVIRONMENT", help="the environment")
             check.add_argument("--version", default="", metavar="VERSION", help="such as 1.2; else the newest version")
-    play = commands.add_parser(
+    mock_command = commands.add_parser(
         "mock",
         help="start a provider that plays the scenarios of the design record",
         description=MOCK,
         epilog=CHECKS,
         formatter_class=argparse.RawDescriptionHelpFormatter,
     )
-    play.add_argument("integration", nargs="?", metavar="INTEGRATION", help="unless --record names a file")
-    _add_registry(play)
-    play.add_argument("--record", type=Path, metavar="FILE", help="a design record in JSON, instead of the registry's")
-    play.add_argument("--version", default="in-force", metavar="VERSION", help="such as 1.2 or draft; else in-force")
-    play.add_argument("--contract", default="", metavar="NAME", help="else the first one")
-    play.add_argument("--scenario", default="", metavar="TITLE", help="the scenario to begin with")
-    play.add_argument("--port", type=int, default=0, metavar="PORT", help="else a free one")
-    result = commands.add_parser(
+    mock_command.add_argument("integration", nargs="?", metavar="INTEGRATION", help="unless --record names a file")
+    _add_registry(mock_command)
+    mock_command.add_argument(
+        "--record", type=Path, metavar="FILE", help="a design record in JSON, instead of the registry's"
+    )
+    mock_command.add_argument(
+        "--version", default="in-force", metavar="VERSION", help="such as 1.2 or draft; else in-force"
+    )
+    mock_command.add_argument("--contract", default="", metavar="NAME", help="else the first one")
+    mock_command.add_argument("--scenario", default="", metavar="TITLE", help="the scenario to begin with")
+    mock_command.add_argument("--port", type=int, default=0, metavar="PORT", help="else a free one")
+    report_command = commands.add_parser(
         "report",
         help="report the result of a test scenario",
         description=scenario_results.DESCRIPTION,
         epilog=scenario_results.MORE,
         formatter_class=argparse.RawDescriptionHelpFormatter,
     )
-    result.add_argument("integration", metavar="INTEGRATION")
-    _add_registry(result)
-    scenario_results.add_options(result)
+    report_command.add_argument("integration", metavar="INTEGRATION")
+    _add_registry(report_command)
+    scenario_results.add_options(report_command)
     records.add_commands(commands, _add_registry)
-    return whole
+    return root
 
 
 def _add_registry(command: argparse.ArgumentParser) -> None:
@@ -122,114 +126,114 @@ def _add_registry(command: argparse.ArgumentParser) -> None:
 
 def main(arguments: Sequence[str] | None = None) -> int:
     commands = parser()
-    given = commands.parse_args(arguments)
-    if given.command == "mock" and given.record:
-        return mocked(given, lambda: json.loads(given.record.read_text(encoding="utf-8")))
-    if given.command == "mock" and not given.integration:
+    args = commands.parse_args(arguments)
+    if args.command == "mock" and args.record:
+        return run_mock(args, lambda: json.loads(args.record.read_text(encoding="utf-8")))
+    if args.command == "mock" and not args.integration:
         commands.error("name an integration, or a file with --record")
     try:
-        remote = _remote(given.url, given.token_file)
-        keys = _keys(given.public_key) if given.command == "pull" else None
-    except (OSError, ValueError) as problem:
-        commands.error(str(problem))
+        remote = _create_remote(args.url, args.token_file)
+        keys = _parse_keys(args.public_key) if args.command == "pull" else None
+    except (OSError, ValueError) as error:
+        commands.error(str(error))
     with closing(remote):
-        if records.handles(given):
-            return records.run(remote, given)
-        if given.command == "can-release":
-            return answered(remote, CanRelease(given.integration, given.to, given.version))
-        if given.command == "can-retire":
-            return answered(remote, CanRetire(given.integration))
-        if given.command == "report":
-            return scenario_results.report(remote, given)
-        if given.command == "mock":
-            path = f"{integration_path(given.integration)}/revisions/{quote(given.version, safe='')}"
-            return mocked(given, lambda: remote.document(path))
-        code = _pull(remote, given, keys)
-        return 0 if given.optional else code
+        if records.handles(args):
+            return records.run(remote, args)
+        if args.command == "can-release":
+            return run_check(remote, CanRelease(args.integration, args.to, args.version))
+        if args.command == "can-retire":
+            return run_check(remote, CanRetire(args.integration))
+        if args.command == "report":
+            return scenario_results.report(remote, args)
+        if args.command == "mock":
+            path = f"{integration_path(args.integration)}/revisions/{quote(args.version, safe='')}"
+            return run_mock(args, lambda: remote.document(path))
+        code = _pull(remote, args, keys)
+        return 0 if args.optional else code
 
 
-def _pull(remote: Remote, given: argparse.Namespace, keys: dict[str, str] | None) -> int:
-    if given.to:
-        return pulled(Pull(remote, given.to, public_keys=keys, wait_s=given.wait), given.integrations)
+def _pull(remote: Remote, args: argparse.Namespace, keys: dict[str, str] | None) -> int:
+    if args.to:
+        return run_pull(Pull(remote, args.to, public_keys=keys, wait_s=args.wait), args.integrations)
     with tempfile.TemporaryDirectory() as folder:
         with redirect_stdout(None):
-            if pulled(Pull(remote, Path(folder), public_keys=keys, wait_s=given.wait), given.integrations):
+            if run_pull(Pull(remote, Path(folder), public_keys=keys, wait_s=args.wait), args.integrations):
                 return 1
         try:
-            print(config_map.manifest(given.config_map, Path(folder)))
-        except ValueError as problem:
-            print(problem, file=sys.stderr)
+            print(config_map.manifest(args.config_map, Path(folder)))
+        except ValueError as error:
+            print(error, file=sys.stderr)
             return 1
     return 0
 
 
-def pulled(pull: Pull, integrations: list[str]) -> int:
+def run_pull(pull: Pull, integrations: list[str]) -> int:
     """Write the files, print the results, and return the exit code."""
     try:
         names = integrations or pull.names()
-    except (Away, Unauthorized) as problem:
-        print(f"nothing is written: {problem}", file=sys.stderr)
+    except (Away, Unauthorized) as error:
+        print(f"nothing is written: {error}", file=sys.stderr)
         return 1
     if not names:
         print("nothing is written: this token's system has no integration with a release", file=sys.stderr)
         return 1
     failed = 0
-    for each in pull.files(names):
-        if each.problem:
+    for outcome in pull.files(names):
+        if outcome.problem:
             failed += 1
-            print(f"{each.name}: {each.problem}", file=sys.stderr)
+            print(f"{outcome.name}: {outcome.problem}", file=sys.stderr)
         else:
-            print(f"{each.path}: release {each.release} of {each.environment}")
+            print(f"{outcome.path}: release {outcome.release} of {outcome.environment}")
     return 1 if failed else 0
 
 
-def answered(remote: Remote, question: Question) -> int:
+def run_check(remote: Remote, question: Question) -> int:
     """Print each check with its result, and return the exit code."""
     try:
         answer = question.ask(remote)
     except Unauthorized:
         print("no answer: the registry refuses this token. Use a personal token.", file=sys.stderr)
         return 1
-    except (Away, NotFound) as problem:
-        print(f"no answer: {problem}", file=sys.stderr)
+    except (Away, NotFound) as error:
+        print(f"no answer: {error}", file=sys.stderr)
         return 1
-    for each in answer.checks:
-        print(f"{each.state:12} {each.text} {each.fix}".rstrip())
+    for check in answer.checks:
+        print(f"{check.state:12} {check.text} {check.fix}".rstrip())
     print("yes" if answer.is_possible else "no")
     return 0 if answer.is_possible else 1
 
 
-def mocked(given: argparse.Namespace, read: Callable[[], dict[str, Any]]) -> int:
+def run_mock(args: argparse.Namespace, read: Callable[[], dict[str, Any]]) -> int:
     """Serve the mock provider until the process is interrupted, and return the exit code."""
     try:
-        provider = mock.MockProvider(read(), contract=given.contract, port=given.port)
-        if given.scenario:
-            provider.play(given.scenario)
+        provider = mock.MockProvider(read(), contract=args.contract, port=args.port)
+        if args.scenario:
+            provider.play(args.scenario)
     except Unauthorized:
         print("the registry refuses this token. Use a personal token.", file=sys.stderr)
         return 1
-    except (Away, NotFound, OSError, ValueError) as problem:
-        print(problem, file=sys.stderr)
+    except (Away, NotFound, OSError, ValueError) as error:
+        print(error, file=sys.stderr)
         return 1
     with provider, suppress(KeyboardInterrupt):
         print(f"{provider.contract} at {provider.url}")
         print(f"Play a scenario: curl -X PUT {provider.url}{mock.CONTROL} -d 'TITLE'")
-        print("\n".join(f"  {each.title}" for each in provider.scenarios), flush=True)
+        print("\n".join(f"  {scenario.title}" for scenario in provider.scenarios), flush=True)
         while True:
             time.sleep(3_600)
     return 0
 
 
-def _keys(stated: list[str] | None) -> dict[str, str] | None:
-    if stated is None:
+def _parse_keys(key_options: list[str] | None) -> dict[str, str] | None:
+    if key_options is None:
         return None
-    pairs = [each.partition("=") for each in stated]
+    pairs = [option.partition("=") for option in key_options]
     if not all(name and key for name, _, key in pairs):
         raise ValueError("--public-key is an id, an equals sign and the key in hexadecimal")
     return {name: key for name, _, key in pairs}
 
 
-def _remote(url: str | None, token_file: Path | None) -> Remote:
+def _create_remote(url: str | None, token_file: Path | None) -> Remote:
     if not url:
         raise ValueError("name the registry with --url or REGISTRY_URL")
     if token_file is None and not os.environ.get("REGISTRY_TOKEN"):

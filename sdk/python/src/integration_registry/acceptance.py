@@ -68,24 +68,24 @@ def judge(
 ) -> Held:
     """Return the settings to use from now on, or raise Refused. The signature is verified before the body is parsed."""
     digest = hashlib.sha256(answer.body).hexdigest()
-    stated = _ETAG.fullmatch(answer.etag)
-    number = int(stated[1]) if stated else None
+    etag_match = _ETAG.fullmatch(answer.etag)
+    number = int(etag_match[1]) if etag_match else None
     try:
         _verify(answer, keys, number)
     except Refused:
-        if stated and stated[2] != digest:
+        if etag_match and etag_match[2] != digest:
             raise Refused("the body is not what its ETag says: its SHA-256 differs", number) from None
         raise
     try:
         stable, settings = parse(answer.body), parse(answer.body, instance)
-    except Unusable as problem:
-        raise Refused(str(problem), claimed_release(answer.body)) from None
+    except Unusable as error:
+        raise Refused(str(error), claimed_release(answer.body)) from None
     if settings.integration != integration:
         raise Refused(f"these are the settings of {settings.integration[:100]}", settings.release)
     # The ETag as the registry creates it, whatever proxies made of it.
     etag = f'"{settings.release}-{digest}"'
     if held is not None and held.origin == origin:
-        _must_follow(settings, etag, held)
+        _require_newer(settings, etag, held)
     return Held(settings, etag, source, origin, None if stable == settings else stable)
 
 
@@ -102,13 +102,13 @@ def _verify(answer: Answer, keys: Mapping[str, str], number: int | None) -> None
         raise Refused("the signature is not of this body", number) from None
 
 
-def _must_follow(settings: Settings, etag: str, held: Held) -> None:
+def _require_newer(settings: Settings, etag: str, current: Held) -> None:
     """Refuse a lower release number, unless the epoch is higher because the registry was restored from a backup."""
-    before = held.settings
-    if held.source == "defaults" or not before.release:
+    before = current.settings
+    if current.source == "defaults" or not before.release:
         return
     if before.environment != settings.environment:
-        if held.source == "server":
+        if current.source == "server":
             raise Refused(f"these are the settings of {settings.environment[:100]}", settings.release)
         return
     if settings.epoch < before.epoch:
@@ -117,5 +117,5 @@ def _must_follow(settings: Settings, etag: str, held: Held) -> None:
         return
     if settings.release < before.release:
         raise Refused(f"release {settings.release:,} is before {before.release:,}, which is held", settings.release)
-    if settings.release == before.release and held.etag not in (None, etag):
+    if settings.release == before.release and current.etag not in (None, etag):
         raise Refused(f"another body under the number {settings.release:,}, which is held", settings.release)

@@ -24,8 +24,8 @@ class Breaker:
     def __init__(self, now: float) -> None:
         self._state: Literal["closed", "open", "half_open"] = "closed"
         self._changed_at = now
-        self._shown: State = "closed"
-        self._shown_since = now
+        self._effective_state: State = "closed"
+        self._effective_since = now
         self._generation = 0
         self._trials = self._passed = 0
         self._trial_at = now
@@ -34,7 +34,7 @@ class Breaker:
 
     def admit(self, rules: Rules | None, now: float) -> Permit | None:
         """Return a permit, or None if the call must fail immediately."""
-        self._look(rules, now)
+        self._update(rules, now)
         if rules is None or rules.forced == "closed" or (self._state == "closed" and rules.forced is None):
             return Permit(self._generation, is_trial=False)
         if rules.forced == "open" or self._state == "open" or self._trials >= rules.half_open_calls:
@@ -49,24 +49,24 @@ class Breaker:
         """
         if rules is None:
             return
-        self._look(rules, now)
+        self._update(rules, now)
         if permit.is_trial:
             self._record_trial(permit, failed, rules, now)
         elif failed is not None and permit.generation == self._generation:
             self._count(failed, rules, now)
-            if self._state == "closed" and rules.forced is None and self._is_too_much(rules, now):
-                self._become("open", now)
-        self._look(rules, now)
+            if self._state == "closed" and rules.forced is None and self._exceeds_threshold(rules, now):
+                self._move_to("open", now)
+        self._update(rules, now)
 
     @property
     def last_state(self) -> State:
         """The state at the last call or report, before time or new rules changed it."""
-        return self._shown
+        return self._effective_state
 
     def state(self, rules: Rules | None, now: float) -> tuple[State, float]:
         """Return the current state, and the time at which it began."""
-        self._look(rules, now)
-        return self._shown, self._shown_since
+        self._update(rules, now)
+        return self._effective_state, self._effective_since
 
     def opens_again_in(self, rules: Rules | None, now: float) -> float | None:
         """Return the seconds until the next trial call is allowed, or None if the breaker is forced open."""
@@ -74,18 +74,18 @@ class Breaker:
             return None
         return max(0.0, self._changed_at + rules.open_seconds - now) if self._state == "open" else 0.0
 
-    def _look(self, rules: Rules | None, now: float) -> None:
+    def _update(self, rules: Rules | None, now: float) -> None:
         """Update the state for the current time and rules."""
         if rules is None:
             if self._state != "closed":
-                self._become("closed", now)
+                self._move_to("closed", now)
         elif self._state == "open" and now - self._changed_at >= rules.open_seconds:
-            self._become("half_open", now)
+            self._move_to("half_open", now)
         elif self._state == "half_open" and self._trials and now - self._trial_at >= rules.open_seconds:
-            self._become("half_open", now)  # trial calls without a result must not block the breaker forever
-        shown = self._state if rules is None or rules.forced is None else _FORCED[rules.forced]
-        if shown != self._shown:
-            self._shown, self._shown_since = shown, now
+            self._move_to("half_open", now)  # trial calls without a result must not block the breaker forever
+        effective = self._state if rules is None or rules.forced is None else _FORCED[rules.forced]
+        if effective != self._effective_state:
+            self._effective_state, self._effective_since = effective, now
 
     def _record_trial(self, permit: Permit, failed: bool | None, rules: Rules, now: float) -> None:
         if self._state != "half_open" or permit.generation != self._generation:
@@ -93,13 +93,13 @@ class Breaker:
         if failed is None:
             self._trials -= 1
         elif failed:
-            self._become("open", now)
+            self._move_to("open", now)
         else:
             self._passed += 1
             if self._passed >= rules.half_open_calls:
-                self._become("closed", now)
+                self._move_to("closed", now)
 
-    def _become(self, state: Literal["closed", "open", "half_open"], now: float) -> None:
+    def _move_to(self, state: Literal["closed", "open", "half_open"], now: float) -> None:
         self._state, self._changed_at = state, now
         self._generation += 1
         self._trials = self._passed = 0
@@ -116,7 +116,7 @@ class Breaker:
         else:
             self._counts.append((now, 1, int(failed)))
 
-    def _is_too_much(self, rules: Rules, now: float) -> bool:
+    def _exceeds_threshold(self, rules: Rules, now: float) -> bool:
         while self._counts and now - self._counts[0][0] >= rules.window_seconds:
             _, calls, failures = self._counts.popleft()
             self._calls -= calls

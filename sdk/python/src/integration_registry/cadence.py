@@ -35,7 +35,7 @@ class Backoff:
         asked_for_s = min(retry_after_s or 0.0, LONGEST_RETRY_AFTER_S)
         return max(wait_s, asked_for_s * self._random.uniform(1, 1 + RETRY_AFTER_SPREAD))
 
-    def succeeded(self) -> None:
+    def record_success(self) -> None:
         self._failures = 0
 
 
@@ -45,34 +45,34 @@ class Cadence:
     def __init__(self, random: Random) -> None:
         self._random = random
         self._backoff = Backoff(random)
-        self._asked_at = self._not_before = float("-inf")
-        self._has_to_ask = True
+        self._requested_at = self._not_before = float("-inf")
+        self._needs_request = True
         """Whether a request is needed, because there was no response yet or new settings were announced."""
         self.due_at = float("-inf")
 
     def hint(self, now: float, spread_s: float = HINT_SPREAD_S) -> None:
         """Schedule a request soon after a hint, but not too soon for the registry or after the last request."""
-        soon = max(now + self._random.uniform(0, spread_s), self._asked_at + CLOSEST_S, self._not_before)
-        self.due_at, self._has_to_ask = min(self.due_at, soon), True
+        soon = max(now + self._random.uniform(0, spread_s), self._requested_at + CLOSEST_S, self._not_before)
+        self.due_at, self._needs_request = min(self.due_at, soon), True
 
-    def asking(self, now: float) -> None:
+    def record_request(self, now: float) -> None:
         """Note that a request was sent. Its response does not cover hints that arrive after this moment."""
-        self._asked_at, self._not_before = now, float("-inf")
-        self.due_at, self._has_to_ask = float("inf"), False
+        self._requested_at, self._not_before = now, float("-inf")
+        self.due_at, self._needs_request = float("inf"), False
 
     def answered(self, now: float) -> None:
         """Schedule the next request after a response. After an outage, an extra random delay spreads the clients."""
         spread_s = self._random.uniform(0, self._backoff.ceiling_s)
-        self._backoff.succeeded()
+        self._backoff.record_success()
         self._wait_until(now + self._spread(POLL_S) + spread_s)
 
-    def confirmed(self, now: float) -> None:
+    def record_confirmation(self, now: float) -> None:
         """Schedule the next request as if the registry had answered that nothing is new."""
         self.postpone(now + self._spread(POLL_S))
 
     def postpone(self, until: float) -> None:
         """Postpone the next request, unless new settings were announced or the last request failed."""
-        if not self._has_to_ask and not self._backoff.ceiling_s:
+        if not self._needs_request and not self._backoff.ceiling_s:
             self.due_at = max(self.due_at, until)
 
     def failed(self, now: float, retry_after_s: float | None = None) -> None:
@@ -81,7 +81,7 @@ class Cadence:
             self._not_before = due_at
         self._wait_until(due_at)
 
-    def unauthorized(self, now: float) -> None:
+    def record_unauthorized(self, now: float) -> None:
         """Wait after the token was refused. A hint does not shorten this wait, but a new token does."""
         self._not_before = now + self._spread(UNAUTHORIZED_S)
         self._wait_until(self._not_before)
@@ -89,10 +89,10 @@ class Cadence:
     def now(self) -> None:
         """Schedule a request immediately, ending any wait."""
         self._not_before = self.due_at = float("-inf")
-        self._has_to_ask = True
+        self._needs_request = True
 
-    def _wait_until(self, moment: float) -> None:
-        self.due_at = max(min(self.due_at, moment), self._not_before)
+    def _wait_until(self, at: float) -> None:
+        self.due_at = max(min(self.due_at, at), self._not_before)
 
     def _spread(self, seconds: float) -> float:
         return seconds * self._random.uniform(1 - POLL_SPREAD, 1 + POLL_SPREAD)
@@ -104,24 +104,24 @@ class Reconnection:
     def __init__(self, random: Random) -> None:
         self._random = random
         self._backoff = Backoff(random, shortest_s=FIRST_RECONNECT_S)
-        self._away_since: float | None = None
-        self._told_s = 0.0
+        self._unavailable_since: float | None = None
+        self._requested_delay_s = 0.0
         self.is_connected = False
         self.spread_s = HINT_SPREAD_S
         """The seconds over which to spread requests for changes that were missed."""
         self.due_at = float("-inf")
 
-    def away(self, now: float) -> None:
+    def record_outage(self, now: float) -> None:
         """Note that the registry does not respond, and stop connecting."""
-        if self._away_since is None:
-            self._away_since, self.due_at = now, float("inf")
+        if self._unavailable_since is None:
+            self._unavailable_since, self.due_at = now, float("inf")
 
-    def back(self, now: float) -> None:
+    def record_recovery(self, now: float) -> None:
         """Connect again after an outage, with a random delay, because all other clients do the same."""
-        if self._away_since is not None:
-            self.spread_s = min(LONGEST_BACKOFF_S, max(HINT_SPREAD_S, now - self._away_since))
-            self.due_at = now + max(self._random.uniform(0, self.spread_s), self._told_s)
-            self._away_since = None
+        if self._unavailable_since is not None:
+            self.spread_s = min(LONGEST_BACKOFF_S, max(HINT_SPREAD_S, now - self._unavailable_since))
+            self.due_at = now + max(self._random.uniform(0, self.spread_s), self._requested_delay_s)
+            self._unavailable_since = None
 
     def connected(self) -> None:
         """Note that the stream is open, and reset the delay for missed changes."""
@@ -131,26 +131,26 @@ class Reconnection:
         self.due_at = float("-inf")
 
     def broke(
-        self, now: float, *, was_well: bool, retry_after_s: float | None = None, reconnect_after_s: float = 0.0
+        self, now: float, *, was_healthy: bool, retry_after_s: float | None = None, reconnect_after_s: float = 0.0
     ) -> float:
         """Schedule the next connection after the stream ended or failed to open.
 
         Returns when the next stream is expected to report changes, at most a minute from now. No jitter is added,
         because the registry assigns each client its own delay.
         """
-        if was_well:
-            self._backoff.succeeded()
-        self._told_s = min(reconnect_after_s, LONGEST_RETRY_AFTER_S)
-        wait_s = max(self._backoff.failed(retry_after_s), self._told_s)
+        if was_healthy:
+            self._backoff.record_success()
+        self._requested_delay_s = min(reconnect_after_s, LONGEST_RETRY_AFTER_S)
+        wait_s = max(self._backoff.failed(retry_after_s), self._requested_delay_s)
         if not self.is_connected:
             self.spread_s = max(self.spread_s, self._backoff.ceiling_s)
         self.is_connected = False
         self._wait(now, wait_s)
-        return now + min(wait_s, LONGEST_BACKOFF_S) if was_well else now
+        return now + min(wait_s, LONGEST_BACKOFF_S) if was_healthy else now
 
-    def unauthorized(self, now: float) -> None:
+    def record_unauthorized(self, now: float) -> None:
         self._wait(now, UNAUTHORIZED_S * self._random.uniform(1 - POLL_SPREAD, 1 + POLL_SPREAD))
 
     def _wait(self, now: float, seconds: float) -> None:
-        if self._away_since is None:
+        if self._unavailable_since is None:
             self.due_at = now + seconds

@@ -43,7 +43,7 @@ class Wait:
     """Wait for this many seconds."""
 
     seconds: float
-    why: str
+    reason: str
 
 
 @dataclass(frozen=True, slots=True)
@@ -71,7 +71,7 @@ Result = Answered | Failed | bool | None
 
 
 @dataclass(frozen=True, slots=True)
-class Asked:
+class RequestTraits:
     """The properties of a request that decide whether to retry it."""
 
     method: str
@@ -100,7 +100,7 @@ class Gate(Protocol):
 
 def converse(
     contract: Contract,
-    asked: Asked,
+    traits: RequestTraits,
     gate: Gate,
     *,
     clock: Callable[[], float],
@@ -121,20 +121,20 @@ def converse(
         if not isinstance(entered, Permit):
             if last is None:
                 raise entered
-            return _verdict(contract, last, attempts, stopped_by=type(entered).__name__)
+            return _build_verdict(contract, last, attempts, stopped_by=type(entered).__name__)
         attempts += 1
         last = yield from _attempt(contract, gate, entered, attempts, ends_at, clock)
-        if _wants_refresh(contract, asked, last) and not was_refreshed:
+        if _wants_refresh(contract, traits, last) and not was_refreshed:
             was_refreshed = True
             if (yield Refresh()):
                 continue
-            return _verdict(contract, last, attempts, stopped_by="credentials")
-        why_not = _why_not(contract, asked, last, retries)
-        if why_not is not None:
-            return _verdict(contract, last, attempts, stopped_by=why_not)
-        wait_s = _wait_s(contract, last, retries, random)
+            return _build_verdict(contract, last, attempts, stopped_by="credentials")
+        stop_reason = _find_stop_reason(contract, traits, last, retries)
+        if stop_reason is not None:
+            return _build_verdict(contract, last, attempts, stopped_by=stop_reason)
+        wait_s = _compute_wait_s(contract, last, retries, random)
         if clock() + wait_s >= ends_at:
-            return _verdict(contract, last, attempts, stopped_by="time")
+            return _build_verdict(contract, last, attempts, stopped_by="time")
         retries += 1
         if wait_s:
             yield Wait(wait_s, "before a retry")
@@ -157,16 +157,20 @@ def _attempt(
 ) -> Generator[Command, Result, Answered | Failed]:
     result: Answered | Failed | None = None
     now = clock()
-    own = contract.retry.attempt_timeout_ms
-    ends_at = total_ends_at if own is None else min(total_ends_at, now + own / 1_000)
-    left = max(0.001, ends_at - now)
-    times = contract.timeouts
+    attempt_timeout_ms = contract.retry.attempt_timeout_ms
+    ends_at = total_ends_at if attempt_timeout_ms is None else min(total_ends_at, now + attempt_timeout_ms / 1_000)
+    remaining_s = max(0.001, ends_at - now)
+    timeouts = contract.timeouts
     try:
-        said = yield Send(
-            attempt, min(times.connect_ms / 1_000, left), min(times.read_ms / 1_000, left), ends_at, total_ends_at
+        outcome = yield Send(
+            attempt,
+            min(timeouts.connect_ms / 1_000, remaining_s),
+            min(timeouts.read_ms / 1_000, remaining_s),
+            ends_at,
+            total_ends_at,
         )
-        assert isinstance(said, Answered | Failed)
-        result = said
+        assert isinstance(outcome, Answered | Failed)
+        result = outcome
     finally:
         gate.leave(permit, contract, result)
     return result
@@ -189,21 +193,21 @@ def counts_as_failure(contract: Contract, result: Answered | Failed) -> bool:
     return result.status >= 500 or (row is not None and row.action == "fail_fast")
 
 
-def _wants_refresh(contract: Contract, asked: Asked, result: Answered | Failed) -> bool:
+def _wants_refresh(contract: Contract, traits: RequestTraits, result: Answered | Failed) -> bool:
     row = row_for(contract, result)
-    return asked.can_refresh and row is not None and row.action == "refresh_credentials_and_retry_once"
+    return traits.can_refresh and row is not None and row.action == "refresh_credentials_and_retry_once"
 
 
-def _why_not(contract: Contract, asked: Asked, result: Answered | Failed, retries: int) -> str | None:
+def _find_stop_reason(contract: Contract, traits: RequestTraits, result: Answered | Failed, retries: int) -> str | None:
     """Return why there is no retry, an empty string if a retry would be useless, or None if there is a retry."""
-    if not _is_worth_it(contract, result):
+    if not _is_retryable(contract, result):
         return ""
-    if not may_repeat(contract, asked, result):
+    if not may_repeat(contract, traits, result):
         return "unsafe"
     return "retries" if retries >= contract.retry.max_retries else None
 
 
-def _is_worth_it(contract: Contract, result: Answered | Failed) -> bool:
+def _is_retryable(contract: Contract, result: Answered | Failed) -> bool:
     if isinstance(result, Failed):
         return contract.retry.on_network_errors
     row = row_for(contract, result)
@@ -213,22 +217,22 @@ def _is_worth_it(contract: Contract, result: Answered | Failed) -> bool:
     return result.status in contract.retry.on_statuses or action in RETRY_ACTIONS
 
 
-def may_repeat(contract: Contract, asked: Asked, result: Answered | Failed) -> bool:
+def may_repeat(contract: Contract, traits: RequestTraits, result: Answered | Failed) -> bool:
     """Whether a retry cannot have a second effect.
 
     That is the case for safe and idempotent methods, with an idempotency key, and if the provider did not process the
     request.
     """
-    if asked.method in SAFE or asked.has_key:
+    if traits.method in SAFE or traits.has_key:
         return True
     if isinstance(result, Failed) and result.problem == "unreachable":
         return True
     if isinstance(result, Answered) and result.status == 429:
         return True
-    return asked.method in REPEATABLE and contract.idempotent is not False
+    return traits.method in REPEATABLE and contract.idempotent is not False
 
 
-def _wait_s(contract: Contract, result: Answered | Failed, retries: int, random: Random) -> float:
+def _compute_wait_s(contract: Contract, result: Answered | Failed, retries: int, random: Random) -> float:
     """Return the seconds to wait before the next retry. A Retry-After header of the provider takes precedence."""
     if isinstance(result, Answered) and result.retry_after_s is not None:
         asked_for = min(max(0.0, result.retry_after_s), LONGEST_RETRY_AFTER_S)
@@ -239,7 +243,7 @@ def _wait_s(contract: Contract, result: Answered | Failed, retries: int, random:
     return random.uniform(delay_s / 2, delay_s) if contract.retry.jitter == "equal" else delay_s
 
 
-def _verdict(contract: Contract, result: Answered | Failed, attempts: int, *, stopped_by: str) -> Verdict:
+def _build_verdict(contract: Contract, result: Answered | Failed, attempts: int, *, stopped_by: str) -> Verdict:
     row = row_for(contract, result)
     stop = {"CircuitOpen": "circuit", "LimitReached": "limit", "TimeoutError": "time"}.get(stopped_by, stopped_by)
     return Verdict(result, attempts, row.action if row else None, row.code if row else None, stop)

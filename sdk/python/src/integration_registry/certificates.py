@@ -12,7 +12,7 @@ Cert = str | os.PathLike[str] | tuple[str | os.PathLike[str], ...]
 
 
 @functools.cache
-def trusted() -> ssl.SSLContext:
+def get_default_context() -> ssl.SSLContext:
     """Return httpx's default certificates. Cached, because loading them takes longer than a call."""
     return httpx.create_ssl_context()
 
@@ -27,22 +27,26 @@ def context(
     and, optionally, the key's password.
     """
     if isinstance(verify, ssl.SSLContext):
-        made = verify
+        ssl_context = verify
     elif isinstance(verify, bool):
         # httpcore stores the supported protocols in the context, so HTTP/2 needs a separate one.
         if verify and trust_env and cert is None and not http2:
-            return trusted()
-        made = httpx.create_ssl_context(verify=verify, trust_env=trust_env)
+            return get_default_context()
+        ssl_context = httpx.create_ssl_context(verify=verify, trust_env=trust_env)
     else:
-        path = _there(verify)
-        made = ssl.create_default_context(capath=path) if path.is_dir() else ssl.create_default_context(cafile=path)
+        path = _require_file(verify)
+        ssl_context = (
+            ssl.create_default_context(capath=path) if path.is_dir() else ssl.create_default_context(cafile=path)
+        )
     if cert is not None:
         file, key, password = (*(cert if isinstance(cert, tuple) else (cert,)), None, None)[:3]
-        made.load_cert_chain(_there(file or ""), _there(key) if key else None, str(password) if password else None)
-    return made
+        ssl_context.load_cert_chain(
+            _require_file(file or ""), _require_file(key) if key else None, str(password) if password else None
+        )
+    return ssl_context
 
 
-def _there(path: str | os.PathLike[str]) -> Path:
+def _require_file(path: str | os.PathLike[str]) -> Path:
     """Check that the file exists, because the error of the ssl module does not name it."""
     Path(path).stat()
     return Path(path)

@@ -39,66 +39,66 @@ _PLAIN_PATH = re.compile(r"/?[\w-][\w/-]*")
 
 def connections(options: dict[str, Any], transport: httpx.BaseTransport | None) -> httpx.BaseTransport:
     """Remove the connection options from `options`, and create a transport with them."""
-    chosen = _chosen(options, transport)
+    connection_options = _pop_connection_options(options, transport)
 
     def make(proxy: httpx.Proxy | None) -> httpx.BaseTransport:
-        return DeadlineTransport(**_pool(chosen), proxy=proxy)
+        return DeadlineTransport(**_build_pool_options(connection_options), proxy=proxy)
 
-    return RoutedTransport(Routes(make, usual=transport, **_routes(chosen)))
+    return RoutedTransport(Routes(make, usual=transport, **_select_route_options(connection_options)))
 
 
 def async_connections(options: dict[str, Any], transport: httpx.AsyncBaseTransport | None) -> httpx.AsyncBaseTransport:
     """Do the same for an asynchronous client."""
-    chosen = _chosen(options, transport)
+    connection_options = _pop_connection_options(options, transport)
 
     def make(proxy: httpx.Proxy | None) -> httpx.AsyncBaseTransport:
-        pool = _pool(chosen)
+        pool = _build_pool_options(connection_options)
         return httpx.AsyncHTTPTransport(verify=pool.pop("context"), **pool, proxy=proxy)
 
-    return AsyncRoutedTransport(Routes(make, usual=transport, **_routes(chosen)))
+    return AsyncRoutedTransport(Routes(make, usual=transport, **_select_route_options(connection_options)))
 
 
-def _chosen(options: dict[str, Any], transport: object) -> dict[str, Any]:
+def _pop_connection_options(options: dict[str, Any], transport: object) -> dict[str, Any]:
     if unknown := options.keys() - HTTPX - OURS.keys():
         raise TypeError(f"a client that obeys settings has no option {', '.join(sorted(unknown))}")
-    stated = {name: options.pop(name) for name in OURS if name in options}
-    chosen = {name: value for name, value in stated.items() if value not in (None, "", OURS[name])}
+    passed = {name: options.pop(name) for name in OURS if name in options}
+    non_default = {name: value for name, value in passed.items() if value not in (None, "", OURS[name])}
     if transport is None:
-        return chosen
-    chosen.pop("trust_env", None)  # as in httpx, a custom transport decides about proxies itself
-    if "proxy" in chosen:
+        return non_default
+    non_default.pop("trust_env", None)  # as in httpx, a custom transport decides about proxies itself
+    if "proxy" in non_default:
         warn_of_option("transport= is not used, because proxy= makes the connections: give the proxy to that transport")
-    elif unused := chosen.keys() - {"mounts"}:
+    elif unused := non_default.keys() - {"mounts"}:
         names = ", ".join(f"{name}=" for name in sorted(unused))
         warn_of_option(f"transport= makes its own connections and ignores {names}: give them to that transport instead")
-    return chosen
+    return non_default
 
 
-def _pool(chosen: Mapping[str, Any]) -> dict[str, Any]:
-    http2 = chosen.get("http2", False)
+def _build_pool_options(options: Mapping[str, Any]) -> dict[str, Any]:
+    http2 = options.get("http2", False)
     if http2 and find_spec("h2") is None:
         raise ImportError("http2=True needs the package h2: pip install 'httpx[http2]'")
-    trusts = chosen.get("trust_env", True)
-    verify = chosen.get("verify", True)
-    made = context(
-        bool(verify) if isinstance(verify, int) else verify, chosen.get("cert"), trust_env=trusts, http2=http2
+    trusts = options.get("trust_env", True)
+    verify = options.get("verify", True)
+    ssl_context = context(
+        bool(verify) if isinstance(verify, int) else verify, options.get("cert"), trust_env=trusts, http2=http2
     )
-    limits = chosen.get("limits") or httpx.Limits(max_connections=100, max_keepalive_connections=20)
-    return {"context": made, "http1": chosen.get("http1", True), "http2": http2, "limits": limits}
+    limits = options.get("limits") or httpx.Limits(max_connections=100, max_keepalive_connections=20)
+    return {"context": ssl_context, "http1": options.get("http1", True), "http2": http2, "limits": limits}
 
 
-def _routes(chosen: Mapping[str, Any]) -> dict[str, Any]:
+def _select_route_options(options: Mapping[str, Any]) -> dict[str, Any]:
     """Use the environment's proxies only if `trust_env` is set, because most providers are in the internal network."""
-    return {name: chosen[name] for name in ("mounts", "proxy", "trust_env") if name in chosen}
+    return {name: options[name] for name in ("mounts", "proxy", "trust_env") if name in options}
 
 
 @lru_cache(maxsize=256)
-def _address(text: str) -> httpx.URL:
+def _parse_base_url(text: str) -> httpx.URL:
     url = httpx.URL(text)
     return url if url.raw_path.endswith(b"/") else url.copy_with(raw_path=url.raw_path + b"/")
 
 
-def _joined(endpoint: Callable[[], str], url: httpx.URL | str) -> httpx.URL | str:
+def _join_path(endpoint: Callable[[], str], url: httpx.URL | str) -> httpx.URL | str:
     """Join a plain path to the endpoint as text, so that httpx parses one URL instead of two."""
     if not isinstance(url, str) or not _PLAIN_PATH.fullmatch(url):
         return url
@@ -111,7 +111,7 @@ def _start_call(request: httpx.Request, endpoint: Callable[[], str], *, is_strea
     previous_call: CallState | None = request.extensions.get(CALL)  # as in `response.next_request`
     origin = previous_call.origin if previous_call else get_origin(request.url)
     with suppress(NoSettings):
-        origin = get_origin(_address(endpoint()))
+        origin = get_origin(_parse_base_url(endpoint()))
     call = CallState(origin, is_streamed=is_streamed)
     request.extensions = {**request.extensions, CALL: call}
     return call
@@ -143,14 +143,14 @@ class Client(httpx.Client):
 
     @property
     def base_url(self) -> httpx.URL:
-        return _address(self._endpoint())
+        return _parse_base_url(self._endpoint())
 
     @base_url.setter
     def base_url(self, url: httpx.URL | str) -> None:
         self._endpoint = lambda: str(url)
 
     def build_request(self, method: str, url: httpx.URL | str, **options: Any) -> httpx.Request:
-        return super().build_request(method, _joined(self._endpoint, url), **options)
+        return super().build_request(method, _join_path(self._endpoint, url), **options)
 
     def send(self, request: httpx.Request, *, stream: bool = False, **options: Any) -> httpx.Response:
         call = _start_call(request, self._endpoint, is_streamed=stream)
@@ -174,14 +174,14 @@ class AsyncClient(httpx.AsyncClient):
 
     @property
     def base_url(self) -> httpx.URL:
-        return _address(self._endpoint())
+        return _parse_base_url(self._endpoint())
 
     @base_url.setter
     def base_url(self, url: httpx.URL | str) -> None:
         self._endpoint = lambda: str(url)
 
     def build_request(self, method: str, url: httpx.URL | str, **options: Any) -> httpx.Request:
-        return super().build_request(method, _joined(self._endpoint, url), **options)
+        return super().build_request(method, _join_path(self._endpoint, url), **options)
 
     async def send(self, request: httpx.Request, *, stream: bool = False, **options: Any) -> httpx.Response:
         call = _start_call(request, self._endpoint, is_streamed=stream)

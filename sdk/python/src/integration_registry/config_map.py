@@ -18,7 +18,7 @@ def valid_name(text: str) -> str:
 def manifest(name: str, folder: Path) -> str:
     """Return the ConfigMap as JSON. Raises ValueError if the files are too large for Kubernetes."""
     files = sorted(folder.glob("*.json"))
-    if sum(each.stat().st_size for each in files) > MAX_BYTES:
+    if sum(file.stat().st_size for file in files) > MAX_BYTES:
         raise ValueError("the settings exceed the 1 MiB of a ConfigMap; name fewer integrations")
-    data = {each.name: each.read_text(encoding="utf-8") for each in files}
+    data = {file.name: file.read_text(encoding="utf-8") for file in files}
     return json.dumps({"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": name}, "data": data}, indent=2)

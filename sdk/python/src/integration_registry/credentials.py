@@ -26,7 +26,7 @@ class Credentials(Protocol):
     async def refresh_async(self, refused: httpx.Request) -> bool: ...
 
 
-class BearerToken(forks.Forked):
+class BearerToken(forks.ForkAware):
     """Sends `Authorization: Bearer …` with the token from `fetch`. If many calls are refused at once, one new token is
     fetched.
     """
@@ -44,13 +44,13 @@ class BearerToken(forks.Forked):
 
     def apply(self, request: httpx.Request) -> None:
         with self._lock:
-            self._value = self._value or self._fetched()
+            self._value = self._value or self._fetch_header()
         request.headers[self._header] = self._value
 
     def refresh(self, refused: httpx.Request) -> bool:
         with self._lock:
             if self._value == refused.headers.get(self._header):
-                self._value = self._fetched()
+                self._value = self._fetch_header()
         return True
 
     async def apply_async(self, request: httpx.Request) -> None:
@@ -62,27 +62,27 @@ class BearerToken(forks.Forked):
         await self._renew(refused.headers.get(self._header))
         return True
 
-    async def _renew(self, refused: str | None) -> None:
+    async def _renew(self, rejected_value: str | None) -> None:
         if not inspect.iscoroutinefunction(self._fetch):
-            return await anyio.to_thread.run_sync(self._renew_blocking, refused, abandon_on_cancel=True)
+            return await anyio.to_thread.run_sync(self._renew_blocking, rejected_value, abandon_on_cancel=True)
         lock = self._task_locks.setdefault(threading.get_ident(), anyio.Lock())
         async with lock:
-            if self._value == refused:
-                self._value = self._header_of(await self._fetch())
+            if self._value == rejected_value:
+                self._value = self._format_header(await self._fetch())
         return None
 
-    def _renew_blocking(self, refused: str | None) -> None:
+    def _renew_blocking(self, rejected_value: str | None) -> None:
         with self._lock:
-            if self._value == refused:
-                self._value = self._fetched()
+            if self._value == rejected_value:
+                self._value = self._fetch_header()
 
-    def _fetched(self) -> str:
+    def _fetch_header(self) -> str:
         token = self._fetch()
         if not isinstance(token, str):
             raise TypeError("an asynchronous fetch works with the asynchronous client only")
-        return self._header_of(token)
+        return self._format_header(token)
 
-    def _header_of(self, token: str) -> str:
+    def _format_header(self, token: str) -> str:
         text = f"{self._scheme} {token.strip()}".strip()
         if not text.isascii() or _FORBIDDEN_IN_HEADERS.search(text):
             # The error that httpx would raise contains the token.

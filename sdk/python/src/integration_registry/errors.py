@@ -20,11 +20,11 @@ class LimitReached(PolicyError):
     """A rate limit of the contract is reached, so nothing was sent."""
 
     def __init__(self, contract: str, limit: str, action: str, retry_in_s: float) -> None:
-        what = {
+        advice = {
             "reject_and_contact_support": "agree on more with the provider",
             "reject_with_retry_after": f"there is room in {retry_in_s:.1f} s",
         }.get(action, "call more slowly")
-        super().__init__(f"{contract}: the limit {limit} is reached; {what}")
+        super().__init__(f"{contract}: the limit {limit} is reached; {advice}")
         self.contract, self.limit, self.action = contract, limit, action
         self.retry_in_s = None if action == "reject_immediately" else retry_in_s
 

@@ -44,7 +44,7 @@ _NAME = re.compile(r"[A-Za-z_][A-Za-z0-9_]*(?:\.[A-Za-z_][A-Za-z0-9_]*)?")
 
 def schema(table: str = TABLE) -> str:
     """Return the SQL statement that creates the table. Run it once, with your other migrations."""
-    return SCHEMA.format(table=_safe(table))
+    return SCHEMA.format(table=_validate_table(table))
 
 
 def process_once(
@@ -70,22 +70,22 @@ def process_once(
     aborted it.
     """
     claim = _Claim(connection, event_id, group, source, table)
-    by_hand = _commits_by_itself(connection)
+    is_autocommit = _has_autocommit(connection)
     cursor = connection.cursor()
     try:
-        if by_hand:
+        if is_autocommit:
             cursor.execute("BEGIN")
         for statement in claim.list_statements(cursor):
             cursor.execute(*statement)
         if claim.is_new:
             effect(cursor)
             _require_open(connection)
-            with closing(connection.cursor()) as looking:
-                looking.execute(*claim.build_lookup())
-                _require_kept(looking.fetchone())
-        _commit(connection, by_hand)
+            with closing(connection.cursor()) as lookup_cursor:
+                lookup_cursor.execute(*claim.build_lookup())
+                _require_stored(lookup_cursor.fetchone())
+        _commit(connection, is_autocommit)
     except BaseException:
-        _roll_back(connection, by_hand)
+        _roll_back(connection, is_autocommit)
         raise
     finally:
         cursor.close()
@@ -103,19 +103,19 @@ async def process_once_async(
 ) -> Processed:
     """Do the same with an AsyncConnection of psycopg."""
     claim = _Claim(connection, event_id, group, source, table)
-    by_hand = _commits_by_itself(connection)
+    is_autocommit = _has_autocommit(connection)
     try:
         async with connection.cursor() as cursor:
-            if by_hand:
+            if is_autocommit:
                 await cursor.execute("BEGIN")
             for statement in claim.list_statements(cursor):
                 await cursor.execute(*statement)
             if claim.is_new:
                 await effect(cursor)
                 _require_open(connection)
-                async with connection.cursor() as looking:
-                    await looking.execute(*claim.build_lookup())
-                    _require_kept(await looking.fetchone())
+                async with connection.cursor() as lookup_cursor:
+                    await lookup_cursor.execute(*claim.build_lookup())
+                    _require_stored(await lookup_cursor.fetchone())
         await connection.commit()
     except BaseException:
         await connection.rollback()
@@ -128,12 +128,12 @@ def forget(connection: Any, window: timedelta, *, table: str = TABLE) -> int:
 
     Use the deduplication window from the settings.
     """
-    mark = _mark(connection)
+    placeholder = _get_placeholder(connection)
     _require_idle(connection)
     cursor = connection.cursor()
     try:
-        before = _moment(datetime.now(UTC) - window)
-        cursor.execute(f"DELETE FROM {_safe(table)} WHERE processed_at < {mark}", (before,))  # noqa: S608 - a checked name
+        before = _format_time(datetime.now(UTC) - window)
+        cursor.execute(f"DELETE FROM {_validate_table(table)} WHERE processed_at < {placeholder}", (before,))  # noqa: S608 - a checked name
         connection.commit()
         return int(cursor.rowcount)
     except BaseException:
@@ -149,13 +149,13 @@ class _Claim:
     def __init__(self, connection: Any, event_id: str, group: str, source: str | None, table: str) -> None:
         if not event_id or not group:
             raise ValueError("an event needs an id, and a consumer a group")
-        self._mark = _mark(connection)
+        self._mark = _get_placeholder(connection)
         _require_idle(connection)
-        self._table = _safe(table)
+        self._table = _validate_table(table)
         self._event_id, self._group = event_id, group
         self._source_prefix = f"source:{_hash(group)}:"
         self._own_group = self._source_prefix + _hash(source) if source else group
-        self._now = _moment(datetime.now(UTC))
+        self._now = _format_time(datetime.now(UTC))
         self.is_new = False
 
     def list_statements(self, cursor: Any) -> Iterator[Statement]:
@@ -213,7 +213,7 @@ def _require_open(connection: Any) -> None:
         raise RuntimeError(_ENDED)
 
 
-def _require_kept(row: object) -> None:
+def _require_stored(row: object) -> None:
     """Check that the id is still stored. The effect may have rolled back and started a new transaction."""
     if row is None:
         raise RuntimeError(_ENDED)
@@ -233,49 +233,49 @@ def _require_idle(connection: Any) -> None:
         raise RuntimeError("a transaction is open on this connection: commit it or roll it back before, or use another")
 
 
-def _commits_by_itself(connection: Any) -> bool:
+def _has_autocommit(connection: Any) -> bool:
     """Whether the connection commits each statement, which would store the id even if the effect fails."""
-    told = getattr(connection, "autocommit", None)
+    autocommit = getattr(connection, "autocommit", None)
     if hasattr(connection, "in_transaction"):
-        return told is True or (told is not False and getattr(connection, "isolation_level", None) is None)
-    if told not in (True, False):
+        return autocommit is True or (autocommit is not False and getattr(connection, "isolation_level", None) is None)
+    if autocommit not in (True, False):
         raise TypeError("connections that do not tell their autocommit are not supported; use psycopg or sqlite3")
-    return bool(told)
+    return bool(autocommit)
 
 
-def _commit(connection: Any, by_hand: bool) -> None:
-    if by_hand:
+def _commit(connection: Any, is_autocommit: bool) -> None:
+    if is_autocommit:
         # With autocommit=True, commit() of sqlite3 does nothing.
         connection.cursor().execute("COMMIT")
     else:
         connection.commit()
 
 
-def _roll_back(connection: Any, by_hand: bool) -> None:
-    if not by_hand:
+def _roll_back(connection: Any, is_autocommit: bool) -> None:
+    if not is_autocommit:
         connection.rollback()
     elif getattr(connection, "in_transaction", True):
         connection.cursor().execute("ROLLBACK")
 
 
-def _moment(at: datetime) -> str:
+def _format_time(at: datetime) -> str:
     return at.replace(tzinfo=None).isoformat(sep=" ", timespec="microseconds")
 
 
-def _mark(connection: Any) -> str:
+def _get_placeholder(connection: Any) -> str:
     """Return the driver's placeholder for parameters, which its module declares."""
-    for each in type(connection).__mro__:
-        style = getattr(sys.modules.get(each.__module__.partition(".")[0]), "paramstyle", None)
+    for cls in type(connection).__mro__:
+        style = getattr(sys.modules.get(cls.__module__.partition(".")[0]), "paramstyle", None)
         if style:
-            return {"qmark": "?", "format": "%s", "pyformat": "%s"}.get(style) or _unknown(style)
-    return _unknown("none")
+            return {"qmark": "?", "format": "%s", "pyformat": "%s"}.get(style) or _refuse_paramstyle(style)
+    return _refuse_paramstyle("none")
 
 
-def _unknown(style: str) -> str:
+def _refuse_paramstyle(style: str) -> str:
     raise TypeError(f"connections with paramstyle {style} are not supported; use psycopg or sqlite3")
 
 
-def _safe(table: str) -> str:
+def _validate_table(table: str) -> str:
     if not _NAME.fullmatch(table):
         raise ValueError(f"{table!r} is not a table's name")
     return table

@@ -11,7 +11,7 @@ from .acceptance import Answer, Held, KeyUnknown, Refused, Source, judge
 from .cadence import HINT_SPREAD_S, Cadence
 from .remote import Away, NotFound, Remote, Unauthorized
 from .settings import Settings
-from .store import Kept, Store
+from .store import Store, StoredRelease
 
 log = logging.getLogger("integration_registry")
 
@@ -92,13 +92,13 @@ class Follower:
         self._lock = threading.Lock()
         self._turning = threading.Lock()
 
-    def take_kept(self, kept: Kept, source: Source) -> None:
+    def load_stored(self, stored: StoredRelease, source: Source) -> None:
         """Use the settings stored on disk, if they pass the same checks as a response."""
-        self._keys.remember(kept.keys)
+        self._keys.remember(stored.keys)
         try:
-            self.hold(self._judged(kept.answer, source, kept.origin))
-        except Refused as refused:
-            log.warning("%s: the %s settings are not used: %s", self.integration, source, refused.reason)
+            self.hold(self._judge(stored.answer, source, stored.origin))
+        except Refused as error:
+            log.warning("%s: the %s settings are not used: %s", self.integration, source, error.reason)
 
     def give_up(self, problem: str) -> None:
         """Note why the registry will never be asked, so that nobody waits for its answer."""
@@ -109,7 +109,7 @@ class Follower:
     def begin_anew(self, instance: str) -> None:
         """Reset the locks and events in a forked process, where the threads that may have held them do not exist."""
         self._lock, self._turning = threading.Lock(), threading.Lock()
-        self.answered, self.ready = _copied(self.answered), _copied(self.ready)
+        self.answered, self.ready = _copy_event(self.answered), _copy_event(self.ready)
         self._instance = instance
         if self.held and self.held.stable:  # the rollout names the parent process only
             self.held = replace(self.held, settings=self.held.stable, stable=None)
@@ -124,14 +124,14 @@ class Follower:
     def confirm(self, now: float) -> None:
         """Note that the registry reported no further changes."""
         with self._lock:
-            self._cadence.confirmed(now)
+            self._cadence.record_confirmation(now)
 
     def postpone(self, until: float) -> None:
         """Postpone the next request, because the registry will report any changes until then."""
         with self._lock:
             self._cadence.postpone(until)
 
-    def another_token(self) -> None:
+    def retry_with_new_token(self) -> None:
         """Try again with a new token after the old one was refused."""
         if self.is_refused:
             with self._lock:
@@ -141,79 +141,79 @@ class Follower:
         """Request the settings if that is due, and return the seconds until the next turn."""
         with self._turning:
             if clock() >= self._cadence.due_at:
-                self._ask(clock)
+                self._request_settings(clock)
             return max(0.0, self._cadence.due_at - clock())
 
-    def _ask(self, clock: Callable[[], float]) -> None:
+    def _request_settings(self, clock: Callable[[], float]) -> None:
         etag = self.held.etag if self.held else None
         with self._lock:
-            self._cadence.asking(clock())
+            self._cadence.record_request(clock())
         try:
             answer = self._remote.settings(self.integration, etag)
             self.last_answer_at = clock()
             if answer is None:
                 self._confirm()
             else:
-                self._take(answer)
-        except Refused as refused:
-            self._refuse(refused)
-            self._trouble(f"refused: {refused.reason}", logging.WARNING)
-            self._slow(lambda: self._cadence.failed(clock()))
-        except Unauthorized as problem:
-            self._trouble(f"{problem}; asked again every 5 minutes", logging.WARNING, is_refused=True)
-            self._slow(lambda: self._cadence.unauthorized(clock()))
+                self._accept(answer)
+        except Refused as refusal:
+            self._set_refusal(refusal)
+            self._record_problem(f"refused: {refusal.reason}", logging.WARNING)
+            self._run_locked(lambda: self._cadence.failed(clock()))
+        except Unauthorized as error:
+            self._record_problem(f"{error}; asked again every 5 minutes", logging.WARNING, is_refused=True)
+            self._run_locked(lambda: self._cadence.record_unauthorized(clock()))
             self.ready.set()
-        except NotFound as problem:
-            self._trouble(str(problem), logging.WARNING)
-            self._slow(lambda: self._cadence.failed(clock()))
-        except Away as problem:
-            retry_after_s = problem.retry_after_s
-            self._trouble(str(problem), logging.INFO if self.held else logging.WARNING, is_away=True)
-            self._slow(lambda: self._cadence.failed(clock(), retry_after_s))
+        except NotFound as error:
+            self._record_problem(str(error), logging.WARNING)
+            self._run_locked(lambda: self._cadence.failed(clock()))
+        except Away as error:
+            retry_after_s = error.retry_after_s
+            self._record_problem(str(error), logging.INFO if self.held else logging.WARNING, is_away=True)
+            self._run_locked(lambda: self._cadence.failed(clock(), retry_after_s))
         except BaseException:
-            self._slow(lambda: self._cadence.failed(clock()))
+            self._run_locked(lambda: self._cadence.failed(clock()))
             raise
         else:
-            self._well()
-            self._slow(lambda: self._cadence.answered(clock()))
+            self._clear_problem()
+            self._run_locked(lambda: self._cadence.answered(clock()))
         finally:
             self.answered.set()
             if self.held:
                 self.ready.set()
 
-    def _trouble(self, problem: str, level: int, *, is_away: bool = False, is_refused: bool = False) -> None:
+    def _record_problem(self, problem: str, level: int, *, is_away: bool = False, is_refused: bool = False) -> None:
         """Store why there are no new settings. A repeated reason is logged only once."""
         if problem != self.problem and not self._remote.is_closed:
-            left = "the last settings stay in use" if self.held else "there are no settings yet"
-            log.log(level, "%s: %s; %s", self.integration, problem, left)
+            consequence = "the last settings stay in use" if self.held else "there are no settings yet"
+            log.log(level, "%s: %s; %s", self.integration, problem, consequence)
         self.problem, self.is_away, self.is_refused = problem, is_away, is_refused
 
-    def _well(self) -> None:
+    def _clear_problem(self) -> None:
         if self.problem:
             log.info("%s: the registry answers again", self.integration)
         self.problem, self.is_away, self.is_refused = None, False, False
 
-    def _slow(self, step: Callable[[], None]) -> None:
+    def _run_locked(self, step: Callable[[], None]) -> None:
         with self._lock:
             step()
 
-    def _take(self, answer: Answer) -> None:
+    def _accept(self, answer: Answer) -> None:
         try:
-            held = self._judged(answer, "server", self._remote.origin)
+            accepted = self._judge(answer, "server", self._remote.origin)
         except KeyUnknown:
             if not self._keys.ask():
                 raise
-            held = self._judged(answer, "server", self._remote.origin)
-        if self.held and (self.held.etag, self.held.origin) == (held.etag, held.origin):
+            accepted = self._judge(answer, "server", self._remote.origin)
+        if self.held and (self.held.etag, self.held.origin) == (accepted.etag, accepted.origin):
             # If a proxy removes If-None-Match, the registry sends unchanged settings again.
             return self._confirm()
         self.refusal = None
-        self.hold(held)
-        self._keep(replace(answer, etag=held.etag or ""))
+        self.hold(accepted)
+        self._save(replace(answer, etag=accepted.etag or ""))
         self._changed()
         return None
 
-    def _judged(self, answer: Answer, source: Source, origin: str) -> Held:
+    def _judge(self, answer: Answer, source: Source, origin: str) -> Held:
         keys = self._keys.known
         return judge(
             answer,
@@ -235,28 +235,28 @@ class Follower:
         """Note that the settings in use are the ones that the registry serves."""
         if self.held and self.held.source != "server":
             self.held = replace(self.held, source="server")
-        self._refuse(None)
+        self._set_refusal(None)
 
-    def _keep(self, answer: Answer) -> None:
+    def _save(self, answer: Answer) -> None:
         if self._store is None:
             return
         keys = {answer.key_id: self._keys.known[answer.key_id]}
         try:
-            self._store.save(self.integration, Kept(answer, keys, self._remote.origin))
-        except OSError as problem:
-            log.warning("%s: the settings could not be kept on disk: %s", self.integration, problem)
+            self._store.save(self.integration, StoredRelease(answer, keys, self._remote.origin))
+        except OSError as error:
+            log.warning("%s: the settings could not be kept on disk: %s", self.integration, error)
 
-    def _refuse(self, refused: Refused | None) -> None:
+    def _set_refusal(self, error: Refused | None) -> None:
         before = self.refusal
-        if refused is None:
+        if error is None:
             self.refusal = None
         else:
-            self.refusal = Refusal(refused.release, refused.reason[:500]) if refused.release else before
+            self.refusal = Refusal(error.release, error.reason[:500]) if error.release else before
         if self.refusal != before:
             self._changed()
 
 
-def _copied(event: threading.Event) -> threading.Event:
+def _copy_event(event: threading.Event) -> threading.Event:
     copy = threading.Event()
     if event.is_set():
         copy.set()

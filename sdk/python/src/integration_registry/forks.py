@@ -4,7 +4,7 @@ import os
 import weakref
 
 
-class Forked:
+class ForkAware:
     """An object that a forked process cannot share with its parent. Register it with `watch` after creating it."""
 
     def begin_anew(self) -> None:
@@ -14,19 +14,19 @@ class Forked:
         """Resume work. Called after all objects were reset."""
 
 
-_SHARED: "weakref.WeakSet[Forked]" = weakref.WeakSet()
+_SHARED: "weakref.WeakSet[ForkAware]" = weakref.WeakSet()
 
 
-def watch(shared: Forked) -> None:
+def watch(shared: ForkAware) -> None:
     _SHARED.add(shared)
 
 
 def _after_fork() -> None:
     shared = list(_SHARED)
-    for each in shared:
-        each.begin_anew()
-    for each in shared:
-        each.go_on()
+    for instance in shared:
+        instance.begin_anew()
+    for instance in shared:
+        instance.go_on()
 
 
 if hasattr(os, "register_at_fork"):

@@ -28,7 +28,7 @@ from .transport import AsyncPolicyTransport, PolicyTransport
 if TYPE_CHECKING:
     from .registry import Registry
 
-MOST_RESOLVED, MOST_TOLD, DIGITS = 10_000, 1_000, 15
+MOST_RESOLVED, MAX_RESOLVED_PER_REQUEST, DIGITS = 10_000, 1_000, 15
 
 log = logging.getLogger("integration_registry")
 
@@ -43,19 +43,19 @@ class Outlet:
 
     def contract(self) -> Contract:
         """Return the contract's current settings."""
-        found = self.integration.settings.contracts.get(self.name)
-        if found is None:
-            known = ", ".join(sorted(self.integration.settings.contracts)) or "none"
-            raise NoSettings(f"{self.integration.name} has no contract {self.name!r}; it has: {known}")
-        return found
+        contract = self.integration.settings.contracts.get(self.name)
+        if contract is None:
+            names = ", ".join(sorted(self.integration.settings.contracts)) or "none"
+            raise NoSettings(f"{self.integration.name} has no contract {self.name!r}; it has: {names}")
+        return contract
 
     def tracing(self) -> Tracing:
         return self.integration.settings.tracing
 
     def endpoint(self) -> str:
         """The URL for this environment in the settings."""
-        if found := self.contract().endpoint:
-            return found
+        if url := self.contract().endpoint:
+            return url
         where = self.integration.settings.environment or "this environment"
         raise NoSettings(f"{self.name} has no address in {where}; pass base_url=, or state one in the design record")
 
@@ -99,11 +99,11 @@ class Integration:
     @property
     def settings(self) -> Settings:
         """The current settings, always from a single release. Raises NoSettings if there are none."""
-        held = self.held
-        if held is None:
-            why = self.problem or "no answer of the registry so far"
-            raise NoSettings(f"nothing is known of {self.name} yet: no default, no file; {why}")
-        return held.settings
+        current = self.held
+        if current is None:
+            reason = self.problem or "no answer of the registry so far"
+            raise NoSettings(f"nothing is known of {self.name} yet: no default, no file; {reason}")
+        return current.settings
 
     @property
     def held(self) -> Held | None:
@@ -150,8 +150,8 @@ class Integration:
         """
         outlet = self.outlet(contract)
         inner = connections(options, transport)
-        obeying = PolicyTransport(outlet, credentials=credentials, inner=inner, quoted_keys=quoted_keys)
-        return Client(_address(outlet, base_url), outlet, obeying, **options)
+        policy_transport = PolicyTransport(outlet, credentials=credentials, inner=inner, quoted_keys=quoted_keys)
+        return Client(_build_endpoint_getter(outlet, base_url), outlet, policy_transport, **options)
 
     def async_http(
         self,
@@ -166,15 +166,15 @@ class Integration:
         """Return an httpx.AsyncClient for this contract. It shares its circuit breaker and rate limits with `http`."""
         outlet = self.outlet(contract)
         inner = async_connections(options, transport)
-        obeying = AsyncPolicyTransport(outlet, credentials=credentials, inner=inner, quoted_keys=quoted_keys)
-        return AsyncClient(_address(outlet, base_url), outlet, obeying, **options)
+        policy_transport = AsyncPolicyTransport(outlet, credentials=credentials, inner=inner, quoted_keys=quoted_keys)
+        return AsyncClient(_build_endpoint_getter(outlet, base_url), outlet, policy_transport, **options)
 
     def topic(self, name: str) -> Topic:
         """Return the settings of a topic: its dead letters, ordering and deduplication window. Raises NoSettings."""
-        found = self.settings.topics.get(name)
-        if found is None:
+        topic = self.settings.topics.get(name)
+        if topic is None:
             raise NoSettings(f"{self.name} has no topic {name!r}")
-        return found
+        return topic
 
     def outlet(self, contract: str) -> Outlet:
         """Return the circuit breaker, rate limits and counters of a contract."""
@@ -199,9 +199,9 @@ class Integration:
     def tell_resolved(self, remote: Remote) -> None:
         """Send the reported results to the registry. Those that it does not receive are sent again later."""
         while self._resolved:
-            told = list(itertools.islice(self._resolved, MOST_TOLD))
-            remote.resolved(self.name, told)
-            for _ in told:
+            batch = list(itertools.islice(self._resolved, MAX_RESOLVED_PER_REQUEST))
+            remote.resolved(self.name, batch)
+            for _ in batch:
                 self._resolved.popleft()
 
     def outlets(self) -> list[Outlet]:
@@ -212,9 +212,9 @@ class Integration:
         """Reset the locks and counters in a forked process, because they belong to the parent process."""
         self._lock = threading.Lock()
         self._resolved.clear()  # the parent process reports these
-        for each in self._outlets.values():
-            each.line = Line(each.name, self._clock, self.registry.report_soon)
-            each.stats = Stats(self._clock)
+        for outlet in self._outlets.values():
+            outlet.line = Line(outlet.name, self._clock, self.registry.report_soon)
+            outlet.stats = Stats(self._clock)
 
     def wait_for_answer(self, seconds: float) -> bool:
         """Wait for the first response or failure of the registry, and return whether it came in time."""
@@ -233,18 +233,18 @@ class Integration:
     def report(self, *, latency: bool = False, attempts: bool = False) -> dict[str, Any]:
         """Return this integration's part of the report. Older registries refuse `latency` and `attempts`."""
         follower, now = self._follower, datetime.now(UTC)
-        held = follower.held
-        obeyed = held.settings if held and held.settings.release else None
-        contracts = held.settings.contracts if held else {}
+        current = follower.held
+        settings = current.settings if current and current.settings.release else None
+        contracts = current.settings.contracts if current else {}
         breakers = {}
-        for each in self.outlets():
-            if each.name in contracts:
-                state, seconds = each.line.breaker(contracts[each.name])
-                breakers[each.name] = {"state": state, "since": iso(now - timedelta(seconds=seconds))}
+        for outlet in self.outlets():
+            if outlet.name in contracts:
+                state, seconds = outlet.line.breaker(contracts[outlet.name])
+                breakers[outlet.name] = {"state": state, "since": iso(now - timedelta(seconds=seconds))}
         return {
-            "release": obeyed.release if obeyed else None,
-            "content_hash": obeyed.content_hash if obeyed else None,
-            "applied_at": iso(follower.applied_at) if obeyed and follower.applied_at else None,
+            "release": settings.release if settings else None,
+            "content_hash": settings.content_hash if settings else None,
+            "applied_at": iso(follower.applied_at) if settings and follower.applied_at else None,
             "refused": follower.refusal and {"release": follower.refusal.release, "reason": follower.refusal.reason},
             "breakers": breakers,
             "counters": {
@@ -253,7 +253,7 @@ class Integration:
         }
 
 
-def _address(outlet: Outlet, base_url: str | httpx.URL | None) -> Callable[[], str]:
+def _build_endpoint_getter(outlet: Outlet, base_url: str | httpx.URL | None) -> Callable[[], str]:
     return outlet.endpoint if base_url is None else lambda: str(base_url)
 
 

@@ -19,7 +19,7 @@ class Window:
         self._counts: deque[list[int]] = deque()
         self._total = 0
 
-    def taken(self, now: float) -> int:
+    def count_calls(self, now: float) -> int:
         """Return the number of calls in the window that ends now."""
         oldest = math.floor(now / self._step) - STEPS
         while self._counts and self._counts[0][0] < oldest:
@@ -36,7 +36,7 @@ class Window:
 
     def room_in(self, calls: int, now: float) -> float:
         """Return the seconds until another call is allowed under a limit of `calls`."""
-        too_many = self.taken(now) - calls + 1
+        too_many = self.count_calls(now) - calls + 1
         for step, count in self._counts:
             if too_many <= 0:
                 break
@@ -67,7 +67,7 @@ class Limiter:
             if limit.name not in self._windows:
                 self._windows[limit.name] = Window(limit.seconds)
             window = self._windows[limit.name]
-            if window.taken(now) >= limit.calls:
+            if window.count_calls(now) >= limit.calls:
                 return Full(limit, window.room_in(limit.calls, now))
         for limit in limits:
             self._windows[limit.name].take(now)

@@ -42,11 +42,11 @@ class Line:
         now = self._clock()
         with self._lock:
             before = self._breaker.last_state
-            answer = self._admit(contract, now, is_first=is_first)
+            admission = self._admit(contract, now, is_first=is_first)
             after = self._breaker.last_state
         if before != after:
             self._changed()
-        return answer
+        return admission
 
     def _admit(self, contract: Contract, now: float, *, is_first: bool) -> Permit | Wait | Exception:
         permit = self._breaker.admit(contract.breaker, now)

@@ -13,7 +13,7 @@ Listener = Callable[[Settings | None, Settings], object]
 log = logging.getLogger("integration_registry")
 
 
-class Listeners(forks.Forked):
+class Listeners(forks.ForkAware):
     """The listeners of one integration. They are called in order, one change after another."""
 
     def __init__(self, integration: str, *, at_once: bool = False) -> None:
@@ -24,8 +24,8 @@ class Listeners(forks.Forked):
 
     def begin_anew(self) -> None:
         self._lock = threading.Lock()
-        self._untold: deque[tuple[Settings | None, Settings]] = deque()
-        self._is_telling = False
+        self._pending: deque[tuple[Settings | None, Settings]] = deque()
+        self._is_notifying = False
 
     def __bool__(self) -> bool:
         return bool(self._listeners)
@@ -36,35 +36,35 @@ class Listeners(forks.Forked):
             self._listeners = [*self._listeners, listener]
         return lambda: self._remove(listener)
 
-    def tell(self, old: Settings | None, new: Settings) -> None:
+    def notify(self, old: Settings | None, new: Settings) -> None:
         """Queue a change from the `old` to the `new` settings."""
         if not self._listeners:
             return None
         if self._at_once:
-            return self._tell(old, new)
+            return self._call_listeners(old, new)
         with self._lock:
-            self._untold.append((old, new))
-            begins, self._is_telling = not self._is_telling, True
-        if begins:
+            self._pending.append((old, new))
+            needs_thread, self._is_notifying = not self._is_notifying, True
+        if needs_thread:
             threading.Thread(target=self._work, name="registry_listeners", daemon=True).start()
         return None
 
     def _remove(self, listener: Listener) -> None:
         with self._lock:
-            self._listeners = [each for each in self._listeners if each is not listener]
+            self._listeners = [other for other in self._listeners if other is not listener]
 
     def _work(self) -> None:
         while True:
             with self._lock:
-                if not self._untold:
-                    self._is_telling = False
+                if not self._pending:
+                    self._is_notifying = False
                     return
-                old, new = self._untold.popleft()
-            self._tell(old, new)
+                old, new = self._pending.popleft()
+            self._call_listeners(old, new)
 
-    def _tell(self, old: Settings | None, new: Settings) -> None:
-        for each in self._listeners:
+    def _call_listeners(self, old: Settings | None, new: Settings) -> None:
+        for listener in self._listeners:
             try:
-                each(old, new)
+                listener(old, new)
             except Exception:
                 log.exception("%s: a listener failed on release %d", self._integration, new.release)

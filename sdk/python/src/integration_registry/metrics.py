@@ -54,11 +54,11 @@ class Collector(Base):
 
     def collect(self) -> Iterator[Metric]:
         for integration in self._registry.integrations():
-            yield from _of(integration)
-        yield from self._watched()
-        yield from self._settings()
+            yield from _collect_calls(integration)
+        yield from self._collect_watches()
+        yield from self._collect_settings()
 
-    def _watched(self) -> Iterator[Metric]:
+    def _collect_watches(self) -> Iterator[Metric]:
         families: dict[str, GaugeMetricFamily] = {}
         labels = ["integration", "environment", "topic"]
         environment = self._find_environment()
@@ -74,23 +74,23 @@ class Collector(Base):
                 return integration.settings.environment
         return ""
 
-    def _settings(self) -> Iterator[Metric]:
+    def _collect_settings(self) -> Iterator[Metric]:
         release = GaugeMetricFamily(
             "integration_settings_release", "The release that is obeyed.", labels=["integration"]
         )
         age = GaugeMetricFamily(
             "integration_settings_confirmed_seconds", "Since the registry last answered.", labels=["integration"]
         )
-        refused = GaugeMetricFamily(
+        refused_gauge = GaugeMetricFamily(
             "integration_settings_refused", "1 while the newest release is refused.", labels=["integration"]
         )
-        for each in self._registry.integrations():
-            if each.held:
-                release.add_metric([each.name], each.held.settings.release)
-            if (confirmed := each.confirmed_seconds_ago()) is not None:
-                age.add_metric([each.name], confirmed)
-            refused.add_metric([each.name], float(each.refused is not None))
-        yield from (release, age, refused)
+        for integration in self._registry.integrations():
+            if integration.held:
+                release.add_metric([integration.name], integration.held.settings.release)
+            if (confirmed := integration.confirmed_seconds_ago()) is not None:
+                age.add_metric([integration.name], confirmed)
+            refused_gauge.add_metric([integration.name], float(integration.refused is not None))
+        yield from (release, age, refused_gauge)
 
 
 def prefix(integration: str) -> str:
@@ -98,7 +98,7 @@ def prefix(integration: str) -> str:
     return "integration_" + re.sub(r"[^a-zA-Z0-9_]", "_", integration)
 
 
-def _of(integration: Integration) -> Iterator[Metric]:
+def _collect_calls(integration: Integration) -> Iterator[Metric]:
     start, outlets = prefix(integration.name), integration.outlets()
     if not outlets:
         return
@@ -110,26 +110,26 @@ def _of(integration: Integration) -> Iterator[Metric]:
     )
     is_open = GaugeMetricFamily(f"{start}_circuit_open", "1 while the circuit breaker is open.", labels=labels)
     for outlet in outlets:
-        shown = outlet.stats.shown()
-        for outcome, count in sorted(shown.by_outcome.items()):
+        snapshot = outlet.stats.take_snapshot()
+        for outcome, count in sorted(snapshot.by_outcome.items()):
             requests.add_metric([outlet.name, outcome], count)
-        errors.add_metric([outlet.name], shown.error_percent)
-        latency.add_metric([outlet.name], _buckets(shown.buckets), shown.sum_ms)
+        errors.add_metric([outlet.name], snapshot.error_percent)
+        latency.add_metric([outlet.name], _accumulate_buckets(snapshot.buckets), snapshot.sum_ms)
         is_open.add_metric([outlet.name], float(_is_open(integration, outlet)))
     yield from (requests, errors, latency, is_open)
 
 
-def _buckets(counts: tuple[int, ...]) -> list[tuple[str, float]]:
-    total, shown = 0, []
+def _accumulate_buckets(counts: tuple[int, ...]) -> list[tuple[str, float]]:
+    total, buckets = 0, []
     for edge, count in zip([*map(str, BUCKETS_MS), "+Inf"], counts, strict=True):
         total += count
-        shown.append((edge, float(total)))
-    return shown
+        buckets.append((edge, float(total)))
+    return buckets
 
 
 def _is_open(integration: Integration, outlet: Outlet) -> bool:
-    held = integration.held
-    contract = held.settings.contracts.get(outlet.name) if held else None
+    current = integration.held
+    contract = current.settings.contracts.get(outlet.name) if current else None
     return contract is not None and outlet.line.breaker(contract)[0] in ("open", "forced_open")
 
 
@@ -137,6 +137,6 @@ def serve_text(registry: Registry) -> bytes:
     """Return the metrics as text, for programs without a /metrics endpoint."""
     from prometheus_client import CollectorRegistry, generate_latest
 
-    own = CollectorRegistry()
-    own.register(Collector(registry))
-    return generate_latest(own)
+    collector_registry = CollectorRegistry()
+    collector_registry.register(Collector(registry))
+    return generate_latest(collector_registry)

@@ -23,14 +23,14 @@ class OfflineRegistry(Registry):
 
     def integration(self, name: str, *, wait_s: float = 0.0) -> Integration:
         """Return the integration without waiting. If it has no settings, reading them raises NoSettings."""
-        found = self._known(name)
-        if found.held is None:
+        integration = self._get_or_create(name)
+        if integration.held is None:
             self._followers[name].problem = "this registry is offline, and was given no settings of it"
-        return found
+        return integration
 
     def change(self, name: str, document: Mapping[str, Any]) -> None:
         """Replace the settings, like a new release. Listeners are called before this method returns."""
-        follower = self._followers[self._known(name).name]
+        follower = self._followers[self._get_or_create(name).name]
         number = follower.held.settings.release + 1 if follower.held else 1
         follower.problem = None
         follower.hold(Held(replace(parse_defaults(name, document), release=number), None, "defaults"))

@@ -11,7 +11,7 @@ from .acceptance import KeyUnknown, Refused, judge
 from .cadence import Backoff
 from .follower import Keys
 from .remote import Away, NotFound, Remote, Unauthorized
-from .store import Kept, Store, written
+from .store import Store, StoredRelease, serialize
 
 T = TypeVar("T")
 READABLE = 0o644
@@ -21,7 +21,7 @@ secrets.
 
 
 @dataclass(frozen=True, slots=True)
-class Pulled:
+class PullResult:
     """The result for one integration: its file and release, or the problem."""
 
     name: str
@@ -41,39 +41,39 @@ class Pull:
 
     def names(self) -> list[str]:
         """Return all integrations of the token's system."""
-        return self._patiently(self._remote.names)
+        return self._with_retries(self._remote.names)
 
-    def files(self, names: list[str]) -> Iterator[Pulled]:
+    def files(self, names: list[str]) -> Iterator[PullResult]:
         """Write the files one after another. If an update fails, the old file is kept."""
         self._store.folder.mkdir(parents=True, exist_ok=True)
         for name in names:
             try:
-                yield self._patiently(lambda name=name: self._file(name))  # type: ignore[misc]
-            except (Away, NotFound, Unauthorized, Refused, OSError, ValueError) as problem:
-                yield Pulled(name, problem=str(problem))
+                yield self._with_retries(lambda name=name: self._write_file(name))  # type: ignore[misc]
+            except (Away, NotFound, Unauthorized, Refused, OSError, ValueError) as error:
+                yield PullResult(name, problem=str(error))
 
-    def _file(self, name: str) -> Pulled:
+    def _write_file(self, name: str) -> PullResult:
         path = self._store.path(name)
         answer = self._remote.settings(name, None)
         assert answer, "a question without an ETag is answered whole"
         try:
-            held = judge(answer, integration=name, keys=self._keys.known, held=None, source="server")
+            accepted = judge(answer, integration=name, keys=self._keys.known, held=None, source="server")
         except KeyUnknown:
             if not self._keys.ask():
                 raise
-            held = judge(answer, integration=name, keys=self._keys.known, held=None, source="server")
+            accepted = judge(answer, integration=name, keys=self._keys.known, held=None, source="server")
         keys = {answer.key_id: self._keys.known[answer.key_id]}
-        kept = Kept(replace(answer, etag=held.etag or ""), keys, self._remote.origin)
-        self._store.replace(path, written(kept), READABLE)
-        return Pulled(name, path, held.settings.release, held.settings.environment)
+        stored = StoredRelease(replace(answer, etag=accepted.etag or ""), keys, self._remote.origin)
+        self._store.replace(path, serialize(stored), READABLE)
+        return PullResult(name, path, accepted.settings.release, accepted.settings.environment)
 
-    def _patiently(self, ask: Callable[[], T]) -> T:
+    def _with_retries(self, request: Callable[[], T]) -> T:
         backoff = Backoff(SystemRandom())
         while True:
             try:
-                return ask()
-            except Away as problem:
-                wait_s = backoff.failed(problem.retry_after_s)
+                return request()
+            except Away as error:
+                wait_s = backoff.failed(error.retry_after_s)
                 if time.monotonic() + wait_s > self._ends_at:
                     raise
                 time.sleep(wait_s)

@@ -44,7 +44,7 @@ TOKEN_LOOK_S = 10.0
 """How often, in seconds, to check the token's file for a new token after the old one was refused."""
 
 
-class Registry(forks.Forked):
+class Registry(forks.ForkAware):
     """A connection to a registry, with the token of one system in one environment.
 
     Three daemon threads request settings, receive hints about changes, and send reports. They start with the first
@@ -86,15 +86,15 @@ class Registry(forks.Forked):
         self._integrations: dict[str, Integration] = {}
         self._followers: dict[str, Follower] = {}
         self._stop = threading.Event()
-        self._begin()
+        self._reset_threads()
         if self._store:
             self._store.sweep()
         forks.watch(self)
 
-    def _begin(self) -> None:
+    def _reset_threads(self) -> None:
         self._threads: list[threading.Thread] = []
         self._lock = threading.Lock()
-        self._wake, self._tell, self._ring = threading.Event(), threading.Event(), threading.Event()
+        self._wake, self._report_due, self._stream_wake = threading.Event(), threading.Event(), threading.Event()
         self._reconnection = Reconnection(self._random)
 
     def integration(self, name: str, *, wait_s: float = 2.0) -> Integration:
@@ -104,11 +104,11 @@ class Registry(forks.Forked):
         within that time are retried. If a file or a default already provides settings, this method only waits for the
         first response, even if that is an error.
         """
-        found = self._known(name)
+        integration = self._get_or_create(name)
         self.start()
         self._wake.set()
-        found.wait_for_settings(wait_s)
-        return found
+        integration.wait_for_settings(wait_s)
+        return integration
 
     def integrations(self) -> list[Integration]:
         with self._lock:
@@ -122,15 +122,15 @@ class Registry(forks.Forked):
             if not self._threads and self._integrations:
                 work = [self._follow, self._listen, *([self._report] if self._reports else [])]
                 self._threads = [
-                    threading.Thread(target=each, name=f"registry{each.__name__}", daemon=True) for each in work
+                    threading.Thread(target=target, name=f"registry{target.__name__}", daemon=True) for target in work
                 ]
-                for each in self._threads:
-                    each.start()
+                for thread in self._threads:
+                    thread.start()
 
     def close(self) -> None:
         """Send a last report within two seconds, and stop updating the settings. Clients keep the current ones."""
         self._stop.set()
-        for event in (self._wake, self._tell, self._ring):
+        for event in (self._wake, self._report_due, self._stream_wake):
             event.set()
         if self._reports and self._threads:
             self._threads[-1].join(timeout=LAST_REPORT_S)
@@ -147,7 +147,7 @@ class Registry(forks.Forked):
 
     def report_soon(self) -> None:
         """Send a report soon, because something changed."""
-        self._tell.set()
+        self._report_due.set()
 
     def report_document(self) -> dict[str, Any]:
         """Return the report about this process."""
@@ -164,17 +164,17 @@ class Registry(forks.Forked):
 
     def turn(self) -> float:
         """Send all requests that are due, and return the seconds until the next one. Called in a loop."""
-        followers = self._all_followers()
-        if any(each.is_refused for each in followers) and self._remote.token.has_changed():
-            for each in followers:
-                each.another_token()
+        followers = self._list_followers()
+        if any(follower.is_refused for follower in followers) and self._remote.token.has_changed():
+            for follower in followers:
+                follower.retry_with_new_token()
             self._reconnection.now()
-        wait_s = min((each.turn(self._clock) for each in followers), default=1.0)
+        wait_s = min((follower.turn(self._clock) for follower in followers), default=1.0)
         if self._is_away():
-            self._reconnection.away(self._clock())
+            self._reconnection.record_outage(self._clock())
         else:
-            self._reconnection.back(self._clock())
-        self._ring.set()
+            self._reconnection.record_recovery(self._clock())
+        self._stream_wake.set()
         return wait_s
 
     def begin_anew(self) -> None:
@@ -184,7 +184,7 @@ class Registry(forks.Forked):
         was_closed, self._stop = self._stop.is_set(), threading.Event()
         if was_closed:
             self._stop.set()
-        self._begin()
+        self._reset_threads()
         self.instance = _name_process(self._instance_option or socket.gethostname())
         self.started_at = datetime.now(UTC)
         for follower in self._followers.values():
@@ -194,14 +194,14 @@ class Registry(forks.Forked):
 
     def go_on(self) -> None:
         """Restart the threads if there are listeners, because listeners do not access the settings themselves."""
-        if any(each.listeners for each in self._integrations.values()):
+        if any(integration.listeners for integration in self._integrations.values()):
             self.start()
 
-    def _known(self, name: str) -> Integration:
+    def _get_or_create(self, name: str) -> Integration:
         with self._lock:
             if name not in self._integrations:
                 listeners = self._listeners(name)
-                follower = self._follower(name, listeners.tell)
+                follower = self._create_follower(name, listeners.notify)
                 self._integrations[name] = Integration(self, follower, listeners, self._clock)
                 self._followers[name] = follower
             return self._integrations[name]
@@ -209,16 +209,16 @@ class Registry(forks.Forked):
     def _listeners(self, name: str) -> Listeners:
         return Listeners(name)
 
-    def _all_followers(self) -> list[Follower]:
+    def _list_followers(self) -> list[Follower]:
         with self._lock:
             return list(self._followers.values())
 
     def _is_away(self) -> bool:
         """Whether the registry does not respond to any request."""
-        followers = self._all_followers()
-        return bool(followers) and all(each.is_away for each in followers)
+        followers = self._list_followers()
+        return bool(followers) and all(follower.is_away for follower in followers)
 
-    def _follower(self, name: str, replaced: Replaced) -> Follower:
+    def _create_follower(self, name: str, replaced: Replaced) -> Follower:
         default = self._defaults.get(name)
         follower = Follower(
             name,
@@ -233,10 +233,10 @@ class Registry(forks.Forked):
         )
         if self._access_problem:
             follower.give_up(self._access_problem)
-        if self._bootstrap and (kept := read_kept(self._bootstrap.path(name))):
-            follower.take_kept(kept, "bootstrap")
-        if self._store and (kept := self._store.load(name)):
-            follower.take_kept(kept, "last known good")
+        if self._bootstrap and (stored := read_kept(self._bootstrap.path(name))):
+            follower.load_stored(stored, "bootstrap")
+        if self._store and (stored := self._store.load(name)):
+            follower.load_stored(stored, "last known good")
         return follower
 
     def _follow(self) -> None:
@@ -247,7 +247,7 @@ class Registry(forks.Forked):
                 # No response may end the thread that updates the settings.
                 log.exception("an answer of the registry could not be handled")
                 wait_s = 5.0
-            if any(each.is_refused for each in self._all_followers()):
+            if any(follower.is_refused for follower in self._list_followers()):
                 wait_s = min(wait_s, TOKEN_LOOK_S)
             self._wake.wait(wait_s)
             self._wake.clear()
@@ -255,56 +255,56 @@ class Registry(forks.Forked):
     def _listen(self) -> None:
         """Receive hints, so that changes arrive immediately, and not only with the next regular request."""
         while not self._stop.is_set():
-            self._ring.clear()
+            self._stream_wake.clear()
             wait_s = self._reconnection.due_at - self._clock()
             if wait_s > 0:
-                self._ring.wait(min(wait_s, threading.TIMEOUT_MAX))
+                self._stream_wake.wait(min(wait_s, threading.TIMEOUT_MAX))
             else:
-                self._hear()
+                self._read_stream()
 
-    def _hear(self) -> None:
+    def _read_stream(self) -> None:
         """Receive hints over one connection until it ends."""
-        began, retry_after_s = self._clock(), None
+        started, retry_after_s = self._clock(), None
         try:
-            for said in self._remote.hints(self._connected):
-                if isinstance(said, CaughtUp):
+            for message in self._remote.hints(self._handle_connected):
+                if isinstance(message, CaughtUp):
                     self._confirm()
                 else:
-                    self._hint(said.integration, said.etag)
+                    self._hint(message.integration, message.etag)
         except Unauthorized:
-            return self._reconnection.unauthorized(self._clock())
-        except Away as problem:
-            retry_after_s = problem.retry_after_s
+            return self._reconnection.record_unauthorized(self._clock())
+        except Away as error:
+            retry_after_s = error.retry_after_s
         except Exception:
             if not self._stop.is_set():
                 log.exception("the stream of hints could not be read")
         now = self._clock()
         until = self._reconnection.broke(
             now,
-            was_well=now - began >= STREAM_WELL_S,
+            was_healthy=now - started >= STREAM_WELL_S,
             retry_after_s=retry_after_s,
             reconnect_after_s=self._remote.reconnect_after_s,
         )
-        self._leave_it_to_the_stream(until)
+        self._postpone_polls(until)
         return None
 
-    def _leave_it_to_the_stream(self, until: float) -> None:
+    def _postpone_polls(self, until: float) -> None:
         """Postpone regular requests until the next stream is open, since it will report any changes."""
-        for each in self._all_followers():
-            each.postpone(until)
+        for follower in self._list_followers():
+            follower.postpone(until)
 
-    def _connected(self, goes_on: bool) -> None:
+    def _handle_connected(self, is_resumed: bool) -> None:
         """Request all settings, unless the stream continues the last one and so reports missed changes itself."""
-        if not goes_on:
-            for each in self._all_followers():
-                each.hint("", self._clock(), self._reconnection.spread_s)
+        if not is_resumed:
+            for follower in self._list_followers():
+                follower.hint("", self._clock(), self._reconnection.spread_s)
             self._wake.set()
         self._reconnection.connected()
 
     def _confirm(self) -> None:
         """Mark all settings as up to date, after the stream has reported every change."""
-        for each in self._all_followers():
-            each.confirm(self._clock())
+        for follower in self._list_followers():
+            follower.confirm(self._clock())
 
     def _hint(self, integration: str, etag: str) -> None:
         with self._lock:
@@ -316,24 +316,28 @@ class Registry(forks.Forked):
     def _report(self) -> None:
         every_s, backoff = REPORT_S, Backoff(self._random)
         while not self._stop.is_set():
-            self._tell.wait(every_s * self._random.uniform(0.8, 1))
+            self._report_due.wait(every_s * self._random.uniform(0.8, 1))
             self._stop.wait(GATHER_S)
-            self._tell.clear()
-            if self._stop.is_set() or self._is_away() or not any(each.is_served for each in self.integrations()):
+            self._report_due.clear()
+            if (
+                self._stop.is_set()
+                or self._is_away()
+                or not any(integration.is_served for integration in self.integrations())
+            ):
                 continue
             retry_after_s = None
             try:
                 every_s = self._send_report()
-                backoff.succeeded()
+                backoff.record_success()
                 continue
-            except Away as problem:
-                retry_after_s = problem.retry_after_s
-                log.info("the report was not taken: %s", problem)
-            except Unauthorized as problem:
-                log.info("the report was not taken: %s", problem)
+            except Away as error:
+                retry_after_s = error.retry_after_s
+                log.info("the report was not taken: %s", error)
+            except Unauthorized as error:
+                log.info("the report was not taken: %s", error)
             except Exception:
                 log.exception("the report could not be made")
-            self._tell.set()  # repeat what the registry did not receive
+            self._report_due.set()  # repeat what the registry did not receive
             self._stop.wait(backoff.failed(retry_after_s))
         self._send_last_report()
 
@@ -354,8 +358,8 @@ class Registry(forks.Forked):
             # A short job only learns from this answer which fields the registry accepts.
             if (remote.takes_latency, remote.takes_attempts) != optional_fields:
                 self._send_report()
-        except Exception as problem:
-            log.warning("the last report was not taken, so the latest calls are not counted: %s", problem)
+        except Exception as error:
+            log.warning("the last report was not taken, so the latest calls are not counted: %s", error)
 
 
 def _name_process(prefix: str) -> str:

@@ -39,9 +39,9 @@ class CanRelease:
     version: str = ""
 
     def ask(self, remote: Remote) -> Answer:
-        wanted = {"environment": self.environment} | ({"version": self.version} if self.version else {})
-        return _answer(
-            remote.document(f"{integration_path(self.integration)}/can-release?{urlencode(wanted)}"), "can_release"
+        params = {"environment": self.environment} | ({"version": self.version} if self.version else {})
+        return _parse_answer(
+            remote.document(f"{integration_path(self.integration)}/can-release?{urlencode(params)}"), "can_release"
         )
 
 
@@ -52,12 +52,14 @@ class CanRetire:
     integration: str
 
     def ask(self, remote: Remote) -> Answer:
-        return _answer(remote.document(f"{integration_path(self.integration)}/can-retire"), "can_retire")
+        return _parse_answer(remote.document(f"{integration_path(self.integration)}/can-retire"), "can_retire")
 
 
-def _answer(document: dict[str, Any], name: str) -> Answer:
+def _parse_answer(document: dict[str, Any], name: str) -> Answer:
     try:
-        checks = [Check(str(each["state"]).replace("_", " "), each["text"], each["fix"]) for each in document["checks"]]
+        checks = [
+            Check(str(check["state"]).replace("_", " "), check["text"], check["fix"]) for check in document["checks"]
+        ]
         return Answer(document[name] is True, checks)
-    except (KeyError, TypeError) as problem:
-        raise Away(f"the response cannot be read: {problem!r} is missing") from None
+    except (KeyError, TypeError) as error:
+        raise Away(f"the response cannot be read: {error!r} is missing") from None

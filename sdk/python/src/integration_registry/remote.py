@@ -70,7 +70,7 @@ class _Bearer(httpx.Auth):
             yield request
 
 
-class Remote(forks.Forked):
+class Remote(forks.ForkAware):
     """A registry and a token."""
 
     def __init__(self, url: str, token: Token, user_agent: str, connect: Callable[[], httpx.BaseTransport]) -> None:
@@ -103,43 +103,46 @@ class Remote(forks.Forked):
     def settings(self, integration: str, etag: str | None) -> Answer | None:
         """Return the release in force, or None if `etag` is still current."""
         headers = {"If-None-Match": etag} if etag else {}
-        status, found, body = self._get(f"api/v1/settings/{quote(integration, safe='')}", headers)
+        status, response_headers, body = self._get(f"api/v1/settings/{quote(integration, safe='')}", headers)
         if status == 304 and etag:
             return None
-        if status == 404 and not _is_page(found, body):
+        if status == 404 and not _is_page(response_headers, body):
             raise NotFound("404: no integration of that name that this token may read")
-        _require_json(status, found, body)
+        _require_json(status, response_headers, body)
         return Answer(
-            body, found.get("ETag", ""), found.get("X-Settings-Key-Id", ""), found.get("X-Settings-Signature", "")
+            body,
+            response_headers.get("ETag", ""),
+            response_headers.get("X-Settings-Key-Id", ""),
+            response_headers.get("X-Settings-Signature", ""),
         )
 
     def names(self) -> list[str]:
         """Return the integrations whose settings this token can read."""
-        status, found, body = self._get("api/v1/settings", {})
-        _require_json(status, found, body)
+        status, headers, body = self._get("api/v1/settings", {})
+        _require_json(status, headers, body)
         try:
             return sorted(map(str, dict(read_object(body)["integrations"])))
-        except (Unusable, KeyError, TypeError, ValueError) as problem:
-            raise Away(f"the list of integrations cannot be read: {problem}") from None
+        except (Unusable, KeyError, TypeError, ValueError) as error:
+            raise Away(f"the list of integrations cannot be read: {error}") from None
 
     def keys(self) -> dict[str, str]:
         """Return the registry's public keys by id."""
-        status, found, body = self._get("api/v1/keys", {})
-        _require_json(status, found, body)
+        status, headers, body = self._get("api/v1/keys", {})
+        _require_json(status, headers, body)
         try:
             rows = read_object(body)["keys"]
             return {str(row["id"]): str(row["key"]) for row in rows if row["algorithm"] == "Ed25519"}
-        except (Unusable, KeyError, TypeError) as problem:
-            raise Away(f"the keys cannot be read: {problem}") from None
+        except (Unusable, KeyError, TypeError) as error:
+            raise Away(f"the keys cannot be read: {error}") from None
 
     def document(self, path: str) -> dict[str, Any]:
         """Return a JSON document of the API for users, which needs a personal token."""
-        return _document(*self._get(path, {}))
+        return _parse_document(*self._get(path, {}))
 
     def send(self, path: str, document: Mapping[str, Any]) -> dict[str, Any]:
         """Send a JSON document to the API, and return the one in the response."""
         response = self._post(path, document)
-        return _document(response.status_code, response.headers, response.content)
+        return _parse_document(response.status_code, response.headers, response.content)
 
     def hints(self, connected: Callable[[bool], None]) -> Iterator[Hint | CaughtUp]:
         """Yield hints as they arrive. The stream ends with Away or Unauthorized.
@@ -154,7 +157,7 @@ class Remote(forks.Forked):
         try:
             with self._client.stream("GET", "api/v1/settings/stream", headers=headers, timeout=timeout) as response:
                 self._stream_socket = response.extensions["network_stream"].get_extra_info("socket")
-                self._refuse(response)
+                self._raise_for_status(response)
                 if not response.headers.get("Content-Type", "").startswith("text/event-stream"):
                     raise Away(f"{response.status_code} without a stream")
                 connected(is_behind)
@@ -162,15 +165,15 @@ class Remote(forks.Forked):
                 for piece in response.iter_raw():
                     for event in reader.feed(piece):
                         self._last_id = reader.last_id
-                        if event.name == "release" and (hint := _hint(event.data)):
+                        if event.name == "release" and (hint := _parse_hint(event.data)):
                             yield hint
                         elif event.name == "bookmark" and is_behind:
                             is_behind = False
                             yield CaughtUp()
                     if reader.retry_ms is not None:
                         self.reconnect_after_s = reader.retry_ms / 1_000
-        except (httpx.HTTPError, sse.TooLong, NoToken) as problem:
-            raise Away(f"the stream broke off: {problem}") from None
+        except (httpx.HTTPError, sse.TooLong, NoToken) as error:
+            raise Away(f"the stream broke off: {error}") from None
         raise Away("the stream ended")
 
     def report(self, document: Mapping[str, Any]) -> float:
@@ -207,23 +210,23 @@ class Remote(forks.Forked):
     def _get(self, path: str, headers: dict[str, str]) -> tuple[int, httpx.Headers, bytes]:
         ends_at = time.monotonic() + LONGEST_S
         with _as_away(), ending_at(ends_at), self._client.stream("GET", path, headers=headers) as response:
-            self._refuse(response)
-            return response.status_code, response.headers, _bounded(response)
+            self._raise_for_status(response)
+            return response.status_code, response.headers, _read_limited(response)
 
     def _post(self, path: str, document: Mapping[str, Any]) -> httpx.Response:
         with _as_away(), ending_at(time.monotonic() + LONGEST_S):
             response = self._client.post(path, json=document, headers={"X-Settings-Features": "rollouts"})
-        self._refuse(response)
+        self._raise_for_status(response)
         return response
 
-    def _refuse(self, response: httpx.Response) -> None:
+    def _raise_for_status(self, response: httpx.Response) -> None:
         if response.status_code == 401:
             raise Unauthorized("401: the registry refuses the token")
         if response.status_code == 403:
             raise Unauthorized("403: this token may not read live settings")
         if response.status_code in (429, 503):
-            told = retry_after.seconds(response.headers.get("Retry-After"), datetime.now(UTC))
-            raise Away(f"{response.status_code} from the registry", told)
+            retry_after_s = retry_after.seconds(response.headers.get("Retry-After"), datetime.now(UTC))
+            raise Away(f"{response.status_code} from the registry", retry_after_s)
 
 
 def integration_path(name: str) -> str:
@@ -231,21 +234,21 @@ def integration_path(name: str) -> str:
     return f"api/v1/integrations/{quote(name, safe='')}"
 
 
-def _document(status: int, headers: httpx.Headers, body: bytes) -> dict[str, Any]:
+def _parse_document(status: int, headers: httpx.Headers, body: bytes) -> dict[str, Any]:
     if status in (404, 422):
-        raise NotFound(_explained(status, body))
+        raise NotFound(_describe_problem(status, body))
     _require_json(status, headers, body)
     try:
         return dict(read_object(body))
-    except Unusable as problem:
-        raise Away(f"the response cannot be read: {problem}") from None
+    except Unusable as error:
+        raise Away(f"the response cannot be read: {error}") from None
 
 
-def _explained(status: int, body: bytes) -> str:
+def _describe_problem(status: int, body: bytes) -> str:
     """Return what a problem document says, in one line."""
     try:
         problem = read_object(body)
-        errors = [f"{each['pointer']} {each['detail']}" for each in problem.get("errors", ())]
+        errors = [f"{error['pointer']} {error['detail']}" for error in problem.get("errors", ())]
         return f"{status}: {'; '.join(errors) or problem['detail']}"
     except (Unusable, KeyError, TypeError):
         return f"{status} from the registry"
@@ -268,9 +271,9 @@ def connecting(
         if proxy is not None or verify is not True or cert is not None:
             raise ValueError("transport= makes its own connections: give proxy=, verify= and cert= to that transport")
         return lambda: transport
-    through = proxy or (environment_proxy(httpx.URL(address(url))) if trust_env else None)
+    selected_proxy = proxy or (environment_proxy(httpx.URL(address(url))) if trust_env else None)
     trusted = context(verify, cert)
-    return lambda: DeadlineTransport(context=trusted, proxy=as_proxy(through))
+    return lambda: DeadlineTransport(context=trusted, proxy=as_proxy(selected_proxy))
 
 
 def address(url: str) -> str:
@@ -293,10 +296,10 @@ def address(url: str) -> str:
 def _as_away() -> Iterator[None]:
     try:
         yield
-    except NoToken as problem:
-        raise Away(str(problem)) from None
-    except httpx.HTTPError as problem:
-        raise Away(f"no answer of the registry ({type(problem).__name__}: {problem})") from None
+    except NoToken as error:
+        raise Away(str(error)) from None
+    except httpx.HTTPError as error:
+        raise Away(f"no answer of the registry ({type(error).__name__}: {error})") from None
 
 
 def _require_json(status: int, headers: httpx.Headers, body: bytes) -> None:
@@ -315,7 +318,7 @@ def _is_page(headers: httpx.Headers, body: bytes) -> bool:
     return headers.get("Content-Type", "").lower().startswith("text/html") or body.lstrip()[:1] == b"<"
 
 
-def _bounded(response: httpx.Response) -> bytes:
+def _read_limited(response: httpx.Response) -> bytes:
     parts, size = [], 0
     for part in response.iter_bytes():
         size += len(part)
@@ -325,10 +328,10 @@ def _bounded(response: httpx.Response) -> bytes:
     return b"".join(parts)
 
 
-def _hint(data: str) -> Hint | None:
+def _parse_hint(data: str) -> Hint | None:
     try:
-        found = read_object(data.encode(errors="replace"))
+        payload = read_object(data.encode(errors="replace"))
     except Unusable:
         return None
-    integration, etag = found.get("integration"), found.get("etag")
+    integration, etag = payload.get("integration"), payload.get("etag")
     return Hint(integration, etag if isinstance(etag, str) else "") if isinstance(integration, str) else None

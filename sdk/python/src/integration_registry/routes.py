@@ -51,26 +51,26 @@ class Routes(Generic[T]):
         trust_env: bool = False,
     ) -> None:
         self._make, self._trust_env = make, trust_env and proxy is None
-        self._usual = usual if usual is not None and proxy is None else make(as_proxy(proxy))
+        self._default = usual if usual is not None and proxy is None else make(as_proxy(proxy))
         mounted = [(Pattern(text), transport) for text, transport in (mounts or {}).items()]
-        self._mounts = sorted(mounted, key=lambda each: each[0].order)
+        self._mounts = sorted(mounted, key=lambda mount: mount[0].order)
         self._proxies: dict[str, T] = {}
 
     def to(self, url: httpx.URL) -> T:
         """Return the transport for this URL."""
         for pattern, transport in self._mounts:
             if pattern.covers(url):
-                return self._usual if transport is None else transport
+                return self._default if transport is None else transport
         address = environment_proxy(url) if self._trust_env else None
         if address is None:
-            return self._usual
+            return self._default
         if address not in self._proxies:
             self._proxies[address] = self._make(httpx.Proxy(address))
         return self._proxies[address]
 
     def all(self) -> list[T]:
         mounted = [transport for _, transport in self._mounts if transport is not None]
-        return [self._usual, *mounted, *self._proxies.values()]
+        return [self._default, *mounted, *self._proxies.values()]
 
 
 class RoutedTransport(httpx.BaseTransport):
@@ -83,8 +83,8 @@ class RoutedTransport(httpx.BaseTransport):
         return self._routes.to(request.url).handle_request(request)
 
     def close(self) -> None:
-        for each in self._routes.all():
-            each.close()
+        for transport in self._routes.all():
+            transport.close()
 
 
 class AsyncRoutedTransport(httpx.AsyncBaseTransport):
@@ -97,17 +97,17 @@ class AsyncRoutedTransport(httpx.AsyncBaseTransport):
         return await self._routes.to(request.url).handle_async_request(request)
 
     async def aclose(self) -> None:
-        for each in self._routes.all():
-            await each.aclose()
+        for transport in self._routes.all():
+            await transport.aclose()
 
 
 def environment_proxy(url: httpx.URL) -> str | None:
     """Return the proxy for this URL from HTTP_PROXY, HTTPS_PROXY or ALL_PROXY, unless NO_PROXY excludes it."""
     proxies = getproxies()
-    found = proxies.get(url.scheme) or proxies.get("all")
-    if not found or proxy_bypass(url.netloc.decode("ascii")):
+    proxy_url = proxies.get(url.scheme) or proxies.get("all")
+    if not proxy_url or proxy_bypass(url.netloc.decode("ascii")):
         return None
-    return found if "://" in found else f"http://{found}"
+    return proxy_url if "://" in proxy_url else f"http://{proxy_url}"
 
 
 def as_proxy(proxy: Proxied | None) -> httpx.Proxy | None:

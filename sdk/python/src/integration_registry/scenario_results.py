@@ -29,17 +29,17 @@ def add_options(command: argparse.ArgumentParser) -> None:
     command.add_argument("--version", default="", metavar="VERSION", help="such as 1.2 or draft; else in-force")
 
 
-def report(remote: Remote, given: argparse.Namespace) -> int:
+def report(remote: Remote, args: argparse.Namespace) -> int:
     """Send the result, print what was stored, and return the exit code."""
-    result = {"scenario": given.scenario, "outcome": given.outcome, "detail": given.detail, "url": given.link}
-    path = f"{integration_path(given.integration)}/scenario-results"
+    result = {"scenario": args.scenario, "outcome": args.outcome, "detail": args.detail, "url": args.link}
+    path = f"{integration_path(args.integration)}/scenario-results"
     try:
-        stored = remote.send(path, {"version": given.version, "results": [result]})
+        stored = remote.send(path, {"version": args.version, "results": [result]})
     except Unauthorized:
         print("nothing is stored: the registry refuses this token. Use that of a team member.", file=sys.stderr)
         return 1
-    except (Away, NotFound, ValueError) as problem:
-        print(f"nothing is stored: {problem}", file=sys.stderr)
+    except (Away, NotFound, ValueError) as error:
+        print(f"nothing is stored: {error}", file=sys.stderr)
         return 1
-    print(f"{given.scenario}: {given.outcome}, version {stored.get('version', 'unknown')}")
+    print(f"{args.scenario}: {args.outcome}, version {stored.get('version', 'unknown')}")
     return 0

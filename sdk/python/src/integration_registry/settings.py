@@ -165,27 +165,27 @@ def parse(body: bytes, instance: str = "") -> Settings:
 
     Unknown fields are ignored, so that later versions can add some. Raises Unusable.
     """
-    whole = _Part("", read_object(body))
-    rollout = whole.part("rollout")
+    root = _Part("", read_object(body))
+    rollout = root.part("rollout")
     digest = hashlib.sha256(instance.strip().encode()).hexdigest()[:16]
-    version = rollout if rollout and digest in rollout.items("instances") else whole
+    version = rollout if rollout and digest in rollout.items("instances") else root
     return Settings(
-        integration=whole.needed_text("integration"),
-        **_content(version),
-        environment=whole.needed_text("environment"),
-        release=whole.needed_whole("release"),
-        epoch=whole.needed_whole("epoch"),
-        revision=version.needed_text("revision"),
-        content_hash=version.needed_text("content_hash"),
-        override=_override(whole.part("override")),
+        integration=root.required_text("integration"),
+        **_parse_content(version),
+        environment=root.required_text("environment"),
+        release=root.required_integer("release"),
+        epoch=root.required_integer("epoch"),
+        revision=version.required_text("revision"),
+        content_hash=version.required_text("content_hash"),
+        override=_parse_override(root.part("override")),
     )
 
 
 def parse_defaults(integration: str, document: Mapping[str, Any]) -> Settings:
     """Parse settings defined in a program, with the same limits. Contracts, topics and tracing are sufficient."""
-    whole = _Part("", {"integration": integration, **document})
-    environment = whole.text("environment") or ""
-    return Settings(whole.needed_text("integration"), **_content(whole), environment=environment)
+    root = _Part("", {"integration": integration, **document})
+    environment = root.text("environment") or ""
+    return Settings(root.required_text("integration"), **_parse_content(root), environment=environment)
 
 
 def claimed_release(body: bytes) -> int | None:
@@ -202,23 +202,25 @@ def read_object(body: bytes) -> dict[str, Any]:
     if len(body) > bounds.LARGEST_BODY:
         raise Unusable(f"the body has {len(body):,} bytes; {bounds.LARGEST_BODY:,} is the most")
     try:
-        found = json.loads(body.decode("utf-8"), parse_constant=_no_constant, object_pairs_hook=_no_duplicates)
-    except (ValueError, RecursionError) as problem:
-        raise Unusable(f"the body is not JSON: {problem}"[:200]) from None
-    if not isinstance(found, dict):
+        document = json.loads(
+            body.decode("utf-8"), parse_constant=_refuse_constant, object_pairs_hook=_refuse_duplicates
+        )
+    except (ValueError, RecursionError) as error:
+        raise Unusable(f"the body is not JSON: {error}"[:200]) from None
+    if not isinstance(document, dict):
         raise Unusable("the body is not a JSON object")
-    return found
+    return document
 
 
-def _no_constant(name: str) -> Any:
+def _refuse_constant(name: str) -> Any:
     raise ValueError(f"{name} is no number")
 
 
-def _no_duplicates(pairs: list[tuple[str, Any]]) -> dict[str, Any]:
-    found = dict(pairs)
-    if len(found) != len(pairs):
+def _refuse_duplicates(pairs: list[tuple[str, Any]]) -> dict[str, Any]:
+    mapping = dict(pairs)
+    if len(mapping) != len(pairs):
         raise ValueError("a name stands twice in one object")
-    return found
+    return mapping
 
 
 class _Part:
@@ -227,10 +229,10 @@ class _Part:
     def __init__(self, place: str, values: Mapping[str, Any]) -> None:
         self.place, self.values = place, values
 
-    def refuse(self, name: str, why: str) -> Unusable:
-        return Unusable(f"{self.where(name)} {why}")
+    def build_error(self, name: str, reason: str) -> Unusable:
+        return Unusable(f"{self.path_of(name)} {reason}")
 
-    def where(self, name: str) -> str:
+    def path_of(self, name: str) -> str:
         return f"{self.place}.{name}" if self.place else name
 
     def part(self, name: str) -> "_Part | None":
@@ -238,28 +240,28 @@ class _Part:
         if value is None:
             return None
         if not isinstance(value, Mapping):
-            raise self.refuse(name, "is not an object")
-        return _Part(self.where(name), value)
+            raise self.build_error(name, "is not an object")
+        return _Part(self.path_of(name), value)
 
     def parts(self, name: str) -> dict[str, "_Part"]:
-        found = self.part(name)
-        if found is None:
+        parent = self.part(name)
+        if parent is None:
             return {}
-        if len(found.values) > bounds.MOST_ITEMS:
-            raise self.refuse(name, f"has more than {bounds.MOST_ITEMS:,} entries")
-        each = {key: found.part(key) for key in found.values}
-        if empty := [key for key, part in each.items() if part is None]:
-            raise found.refuse(empty[0], "is null")
-        return {key: part for key, part in each.items() if part is not None}
+        if len(parent.values) > bounds.MOST_ITEMS:
+            raise self.build_error(name, f"has more than {bounds.MOST_ITEMS:,} entries")
+        children = {key: parent.part(key) for key in parent.values}
+        if empty := [key for key, part in children.items() if part is None]:
+            raise parent.build_error(empty[0], "is null")
+        return {key: part for key, part in children.items() if part is not None}
 
     def items(self, name: str) -> list[Any]:
         value = self.values.get(name)
         if value is None:
             return []
         if not isinstance(value, list | tuple):
-            raise self.refuse(name, "is not a list")
+            raise self.build_error(name, "is not a list")
         if len(value) > bounds.MOST_ITEMS:
-            raise self.refuse(name, f"has more than {bounds.MOST_ITEMS:,} entries")
+            raise self.build_error(name, f"has more than {bounds.MOST_ITEMS:,} entries")
         return list(value)
 
     def text(self, name: str, matching: "re.Pattern[str] | None" = None) -> str | None:
@@ -267,94 +269,96 @@ class _Part:
         if value is None:
             return None
         if not isinstance(value, str) or len(value) > 20_000:
-            raise self.refuse(name, "is not text")
+            raise self.build_error(name, "is not text")
         if matching is not None and not matching.fullmatch(value):
-            raise self.refuse(name, f"is {value[:60]!r}, which cannot be used")
+            raise self.build_error(name, f"is {value[:60]!r}, which cannot be used")
         return value
 
-    def needed_text(self, name: str) -> str:
+    def required_text(self, name: str) -> str:
         value = self.text(name)
         if not value:
-            raise self.refuse(name, "is missing")
+            raise self.build_error(name, "is missing")
         return value
 
     def one_of(self, name: str, choices: tuple[str, ...]) -> str | None:
         value = self.text(name)
         if value is not None and value not in choices:
-            raise self.refuse(name, f"is {value[:60]!r}, which this client does not know")
+            raise self.build_error(name, f"is {value[:60]!r}, which this client does not know")
         return value
 
-    def yes_no(self, name: str) -> bool | None:
+    def boolean(self, name: str) -> bool | None:
         value = self.values.get(name)
         if value is not None and not isinstance(value, bool):
-            raise self.refuse(name, "is neither true nor false")
+            raise self.build_error(name, "is neither true nor false")
         return value
 
-    def whole(self, name: str, bound: tuple[int, int]) -> int | None:
+    def integer(self, name: str, bound: tuple[int, int]) -> int | None:
         value = self.values.get(name)
-        return None if value is None else self._inside(name, value, bound)
+        return None if value is None else self._check_range(name, value, bound)
 
-    def needed_whole(self, name: str) -> int:
-        value = self.whole(name, bounds.NUMBER)
+    def required_integer(self, name: str) -> int:
+        value = self.integer(name, bounds.NUMBER)
         if value is None:
-            raise self.refuse(name, "is missing")
+            raise self.build_error(name, "is missing")
         return value
 
-    def wholes(self, name: str, bound: tuple[int, int]) -> tuple[int, ...]:
-        return tuple(self._inside(f"{name}[{index}]", value, bound) for index, value in enumerate(self.items(name)))
+    def integers(self, name: str, bound: tuple[int, int]) -> tuple[int, ...]:
+        return tuple(
+            self._check_range(f"{name}[{index}]", value, bound) for index, value in enumerate(self.items(name))
+        )
 
-    def stated(self, part: str, names: tuple[str, ...]) -> dict[str, int]:
+    def read_integers(self, part: str, names: tuple[str, ...]) -> dict[str, int]:
         """Return those of the named integers that are present, each checked against its own range."""
-        read = {name: self.whole(name, bounds.WHOLE[f"{part}.{name}"]) for name in names}
+        read = {name: self.integer(name, bounds.WHOLE[f"{part}.{name}"]) for name in names}
         return {name: value for name, value in read.items() if value is not None}
 
-    def _inside(self, name: str, value: Any, bound: tuple[int, int]) -> int:
+    def _check_range(self, name: str, value: Any, bound: tuple[int, int]) -> int:
         if not isinstance(value, int) or isinstance(value, bool):
-            raise self.refuse(name, "is not a whole number")
+            raise self.build_error(name, "is not a whole number")
         low, high = bound
         if not low <= value <= high:
-            raise self.refuse(name, f"is {str(value)[:30]}; it must be from {low:,} to {high:,}")
+            raise self.build_error(name, f"is {str(value)[:30]}; it must be from {low:,} to {high:,}")
         return value
 
 
-def _content(whole: _Part) -> dict[str, Any]:
+def _parse_content(root: _Part) -> dict[str, Any]:
     return {
-        "contracts": {name: _contract(name, part) for name, part in whole.parts("contracts").items()},
-        "topics": {name: _topic(name, part) for name, part in whole.parts("topics").items()},
-        "tracing": _tracing(whole.part("tracing")),
+        "contracts": {name: _parse_contract(name, part) for name, part in root.parts("contracts").items()},
+        "topics": {name: _parse_topic(name, part) for name, part in root.parts("topics").items()},
+        "tracing": _parse_tracing(root.part("tracing")),
     }
 
 
-def _contract(name: str, part: _Part) -> Contract:
+def _parse_contract(name: str, part: _Part) -> Contract:
     return Contract(
         name=name,
         protocol=part.text("protocol"),
         endpoint=part.text("endpoint", _URL),
-        idempotent=part.yes_no("idempotent"),
+        idempotent=part.boolean("idempotent"),
         idempotency_header=part.text("idempotency_header", _HEADER),
-        retry=_read(part, "retry", _retry, Retry()),
-        breaker=_read(part, "circuit_breaker", _breaker, None),
-        limits=_read(part, "rate_limit", _limits, ()),
-        timeouts=_read(part, "timeouts", _timeouts, Timeouts()),
-        errors=tuple(_error(part, index, row) for index, row in enumerate(part.items("errors"))),
+        retry=_parse_optional(part, "retry", _parse_retry, Retry()),
+        breaker=_parse_optional(part, "circuit_breaker", _parse_breaker, None),
+        limits=_parse_optional(part, "rate_limit", _parse_limits, ()),
+        timeouts=_parse_optional(part, "timeouts", _parse_timeouts, Timeouts()),
+        errors=tuple(_parse_error_row(part, index, row) for index, row in enumerate(part.items("errors"))),
     )
 
 
-def _read(part: _Part, name: str, read: Callable[[_Part], T], absent: T) -> T:
-    found = part.part(name)
-    return absent if found is None else read(found)
+def _parse_optional(part: _Part, name: str, read: Callable[[_Part], T], absent: T) -> T:
+    child = part.part(name)
+    return absent if child is None else read(child)
 
 
-def _retry(part: _Part) -> Retry:
-    whole = part.stated("retry", ("max_retries", "base_delay_ms", "max_delay_ms", "attempt_timeout_ms"))
-    usual = Retry()
+def _parse_retry(part: _Part) -> Retry:
+    integers = part.read_integers("retry", ("max_retries", "base_delay_ms", "max_delay_ms", "attempt_timeout_ms"))
+    default = Retry()
     return Retry(
-        max_retries=whole.get("max_retries", usual.max_retries),
-        delays_ms=part.wholes("delays_ms", bounds.DELAY_MS) or usual.delays_ms,
-        jitter=part.one_of("jitter", bounds.JITTERS) or usual.jitter,
-        on_statuses=frozenset(part.wholes("retry_on_statuses", bounds.STATUS)),
-        on_network_errors=bool(part.yes_no("retry_on_network_errors")),
-        attempt_timeout_ms=whole.get("attempt_timeout_ms"),
+        max_retries=integers.get("max_retries", default.max_retries),
+        delays_ms=part.integers("delays_ms", bounds.DELAY_MS) or default.delays_ms,
+        jitter=part.one_of("jitter", bounds.JITTERS) or default.jitter,
+        on_statuses=frozenset(part.integers("retry_on_statuses", bounds.STATUS)),
+        on_network_errors=bool(part.boolean("retry_on_network_errors")),
+        attempt_timeout_ms=integers.get("attempt_timeout_ms"),
     )
 
 
@@ -368,8 +372,8 @@ _BREAKER = (
 )
 
 
-def _breaker(part: _Part) -> Breaker:
-    return Breaker(**part.stated("circuit_breaker", _BREAKER), forced=part.one_of("forced", bounds.FORCED))
+def _parse_breaker(part: _Part) -> Breaker:
+    return Breaker(**part.read_integers("circuit_breaker", _BREAKER), forced=part.one_of("forced", bounds.FORCED))
 
 
 _LIMITS = (
@@ -379,53 +383,53 @@ _LIMITS = (
 )
 
 
-def _limits(part: _Part) -> tuple[Limit, ...]:
-    calls = part.stated("rate_limit", tuple(name for name, *_ in _LIMITS))
-    actions = {name: part.one_of(action, bounds.LIMIT_ACTIONS) or usual for name, _, action, usual in _LIMITS}
+def _parse_limits(part: _Part) -> tuple[Limit, ...]:
+    calls = part.read_integers("rate_limit", tuple(name for name, *_ in _LIMITS))
+    actions = {name: part.one_of(action, bounds.LIMIT_ACTIONS) or default for name, _, action, default in _LIMITS}
     return tuple(Limit(name, calls[name], seconds, actions[name]) for name, seconds, *_ in _LIMITS if name in calls)
 
 
-def _timeouts(part: _Part) -> Timeouts:
-    return Timeouts(**part.stated("timeouts", ("connect_ms", "read_ms", "total_ms")))
+def _parse_timeouts(part: _Part) -> Timeouts:
+    return Timeouts(**part.read_integers("timeouts", ("connect_ms", "read_ms", "total_ms")))
 
 
-def _error(contract: _Part, index: int, row: Any) -> ErrorRow:
+def _parse_error_row(contract: _Part, index: int, row: Any) -> ErrorRow:
     if not isinstance(row, Mapping):
-        raise contract.refuse(f"errors[{index}]", "is not an object")
-    part = _Part(contract.where(f"errors[{index}]"), row)
+        raise contract.build_error(f"errors[{index}]", "is not an object")
+    part = _Part(contract.path_of(f"errors[{index}]"), row)
     return ErrorRow(
         status=part.text("status") or "", code=part.text("code"), action=part.one_of("action", bounds.ERROR_ACTIONS)
     )
 
 
-def _topic(name: str, part: _Part) -> Topic:
-    stated = {each: part.text(each) for each in ("broker", "kind", "key", "dead_letter", "ordering", "ordering_scope")}
+def _parse_topic(name: str, part: _Part) -> Topic:
+    texts = {key: part.text(key) for key in ("broker", "kind", "key", "dead_letter", "ordering", "ordering_scope")}
     window = part.text("deduplication_window", _DURATION)
-    return Topic(name=name, **stated, deduplication_window=None if window is None else _duration(window))
+    return Topic(name=name, **texts, deduplication_window=None if window is None else _parse_duration(window))
 
 
-def _duration(text: str) -> timedelta:
-    found = _DURATION.fullmatch(text)
-    assert found
-    counts = (int(each or 0) for each in found.groups())
+def _parse_duration(text: str) -> timedelta:
+    match = _DURATION.fullmatch(text)
+    assert match
+    counts = (int(group or 0) for group in match.groups())
     return timedelta(**dict(zip(("weeks", "days", "hours", "minutes", "seconds"), counts, strict=True)))
 
 
-def _tracing(part: _Part | None) -> Tracing:
+def _parse_tracing(part: _Part | None) -> Tracing:
     if part is None:
         return Tracing()
     percent = part.text("sampling_percent", _PERCENT)
     if percent is not None and float(percent) > 100:
-        raise part.refuse("sampling_percent", "is more than 100")
+        raise part.build_error("sampling_percent", "is more than 100")
     headers = part.items("headers")
-    if not all(isinstance(each, str) for each in headers):
-        raise part.refuse("headers", "are not all text")
+    if not all(isinstance(header, str) for header in headers):
+        raise part.build_error("headers", "are not all text")
     return Tracing(
         headers=tuple(headers) or Tracing().headers, sampling_percent=None if percent is None else float(percent)
     )
 
 
-def _override(part: _Part | None) -> Override | None:
+def _parse_override(part: _Part | None) -> Override | None:
     if part is None:
         return None
     return Override(

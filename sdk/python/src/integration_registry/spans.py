@@ -40,7 +40,7 @@ def calling(contract: str, request: httpx.Request, settings: Tracing, random: Ra
         "url.full": f"{url.scheme}://{url.netloc.decode()}{url.raw_path.decode().partition('?')[0]}",
         "registry.contract": contract,
     }
-    parent = _parent(request.headers.get("traceparent"), settings, random)
+    parent = _build_parent_context(request.headers.get("traceparent"), settings, random)
     before = telemetry.get_current_span(parent).get_span_context()
     with telemetry.get_tracer("integration_registry", VERSION).start_as_current_span(
         f"{request.method} {contract}",
@@ -49,11 +49,13 @@ def calling(contract: str, request: httpx.Request, settings: Tracing, random: Ra
         attributes=attributes,
     ) as span:
         trace.add_headers(request.headers, settings, random)
-        own = span.get_span_context()
+        span_context = span.get_span_context()
         # Without OpenTelemetry's SDK, there is no new span, only its parent.
-        if own.is_valid and own != before and "traceparent" in request.headers:
-            sampled = own.trace_flags & telemetry.TraceFlags.SAMPLED
-            request.headers["traceparent"] = f"00-{own.trace_id:032x}-{own.span_id:016x}-{sampled:02x}"
+        if span_context.is_valid and span_context != before and "traceparent" in request.headers:
+            sampled = span_context.trace_flags & telemetry.TraceFlags.SAMPLED
+            request.headers["traceparent"] = (
+                f"00-{span_context.trace_id:032x}-{span_context.span_id:016x}-{sampled:02x}"
+            )
         yield span
 
 
@@ -70,7 +72,7 @@ def tell(span: "Span | None", verdict: Verdict) -> None:
             span.set_status(telemetry.StatusCode.ERROR)
 
 
-def _parent(traceparent: str | None, settings: Tracing, random: Random) -> "Context | None":
+def _build_parent_context(traceparent: str | None, settings: Tracing, random: Random) -> "Context | None":
     """Return the context for the span: that of the incoming request, if the program has no span of its own.
 
     None is the current context. A new trace that the design record doesn't sample gets a parent that isn't sampled,
@@ -78,10 +80,10 @@ def _parent(traceparent: str | None, settings: Tracing, random: Random) -> "Cont
     """
     if telemetry.get_current_span().get_span_context().is_valid:
         return None
-    found = trace.parse(traceparent) or trace.incoming()
-    if found is None and trace.is_sampled(settings, random):
+    incoming = trace.parse(traceparent) or trace.incoming()
+    if incoming is None and trace.is_sampled(settings, random):
         return None
-    trace_id, span_id, sampled = found or (secrets.token_hex(16), secrets.token_hex(8), False)
+    trace_id, span_id, sampled = incoming or (secrets.token_hex(16), secrets.token_hex(8), False)
     flags = telemetry.TraceFlags(telemetry.TraceFlags.SAMPLED if sampled else telemetry.TraceFlags.DEFAULT)
     before = telemetry.SpanContext(int(trace_id, 16), int(span_id, 16), is_remote=True, trace_flags=flags)
     return telemetry.set_span_in_context(telemetry.NonRecordingSpan(before))

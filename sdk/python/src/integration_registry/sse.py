@@ -33,11 +33,11 @@ class Reader:
             raise TooLong(f"a line of more than {LONGEST:,} bytes")
         # A carriage return at the end of the data may be the first half of a CRLF.
         while b"\n" in self._rest or b"\r" in self._rest[:-1]:
-            line, self._rest = _first_line(self._rest)
-            if event := self._take(line.decode(errors="replace")):
+            line, self._rest = _split_first_line(self._rest)
+            if event := self._parse_line(line.decode(errors="replace")):
                 yield event
 
-    def _take(self, line: str) -> Event | None:
+    def _parse_line(self, line: str) -> Event | None:
         if line:
             name, _, value = line.partition(":")
             value = value.removeprefix(" ")
@@ -56,8 +56,8 @@ class Reader:
         return Event((fields.get("event") or ["message"])[-1], "\n".join(fields.get("data", ())), self.last_id)
 
 
-def _first_line(text: bytes) -> tuple[bytes, bytes]:
-    ends = [each for each in (text.find(b"\n"), text.find(b"\r")) if each >= 0]
+def _split_first_line(text: bytes) -> tuple[bytes, bytes]:
+    ends = [index for index in (text.find(b"\n"), text.find(b"\r")) if index >= 0]
     end = min(ends)
     after = end + 2 if text[end : end + 2] == b"\r\n" else end + 1
     return text[:end], text[after:]

@@ -12,7 +12,7 @@ RATE_WINDOW_S = 300
 
 
 @dataclass(frozen=True, slots=True)
-class Shown:
+class StatsSnapshot:
     """The statistics of one contract at one moment."""
 
     by_outcome: dict[str, int]
@@ -50,21 +50,21 @@ class Stats:
                 self._seconds[-1][2] += failed
             else:
                 self._seconds.append([now, 1, int(failed)])
-            self._forget(now)
+            self._drop_expired(now)
 
-    def shown(self) -> Shown:
+    def take_snapshot(self) -> StatsSnapshot:
         with self._lock:
-            self._forget(int(self._clock()))
-            calls = sum(each[1] for each in self._seconds)
-            failed = sum(each[2] for each in self._seconds)
+            self._drop_expired(int(self._clock()))
+            calls = sum(second[1] for second in self._seconds)
+            failed = sum(second[2] for second in self._seconds)
             percent = 100 * failed / calls if calls else 0.0
-            return Shown(dict(self._outcomes), tuple(self._buckets), self._sum_ms, percent)
+            return StatsSnapshot(dict(self._outcomes), tuple(self._buckets), self._sum_ms, percent)
 
     def latency(self) -> dict[str, Any]:
         """Return the totals for the report to the registry."""
         with self._lock:
             return {"buckets": list(self._buckets), "sum_ms": round(self._sum_ms)}
 
-    def _forget(self, now: int) -> None:
+    def _drop_expired(self, now: int) -> None:
         while self._seconds and self._seconds[0][0] <= now - RATE_WINDOW_S:
             self._seconds.popleft()

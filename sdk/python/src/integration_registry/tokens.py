@@ -17,7 +17,7 @@ class NoToken(Exception):
     """No token is available. The message never contains what was read."""
 
 
-class Token(forks.Forked):
+class Token(forks.ForkAware):
     """The current token. A file is read again when it changes; a function is called again when its token is refused."""
 
     def __init__(self, source: TokenSource) -> None:
@@ -28,7 +28,7 @@ class Token(forks.Forked):
         if isinstance(source, str):
             self._value = clean(source)
         elif isinstance(source, os.PathLike):
-            self._read_as = _state(Path(source))
+            self._read_as = _stat_file(Path(source))
             self._value = _read(Path(source))
         elif not callable(source):
             raise ValueError("a token is needed: text, a Path of a file that holds it, or a function that gets it")
@@ -43,9 +43,9 @@ class Token(forks.Forked):
     def value(self) -> str:
         """Return the token to send. Raises NoToken."""
         with self._lock:
-            self._look()
+            self._reload()
             if not self._value:
-                self._value = self._fetched()
+                self._value = self._fetch()
             return self._value
 
     def renew(self, refused: str) -> bool:
@@ -53,38 +53,38 @@ class Token(forks.Forked):
         with self._lock:
             if self._value == refused:
                 self._read_as = None
-                self._look()
+                self._reload()
                 if callable(self._source):
-                    self._value = self._fetched()
+                    self._value = self._fetch()
             return self._value != refused
 
     def has_changed(self) -> bool:
         """Whether the file has changed since it was read."""
-        return isinstance(self._source, os.PathLike) and _state(Path(self._source)) not in (None, self._read_as)
+        return isinstance(self._source, os.PathLike) and _stat_file(Path(self._source)) not in (None, self._read_as)
 
-    def _look(self) -> None:
+    def _reload(self) -> None:
         """Read the file if it has changed. If it is invalid, the old token is kept."""
         if not isinstance(self._source, os.PathLike):
             return
         path = Path(self._source)
-        state = _state(path)
+        state = _stat_file(path)
         if state is None or state == self._read_as:
             return
         self._read_as = state
         try:
             self._value = _read(path)
-        except (OSError, ValueError) as problem:
-            log.warning("the last token is used still: %s", problem)
+        except (OSError, ValueError) as error:
+            log.warning("the last token is used still: %s", error)
 
-    def _fetched(self) -> str:
+    def _fetch(self) -> str:
         assert callable(self._source)
         try:
             return clean(self._source())
-        except ValueError as problem:
-            raise NoToken(str(problem)) from None
-        except Exception as problem:
+        except ValueError as error:
+            raise NoToken(str(error)) from None
+        except Exception as error:
             # The original error could contain the token or the URL that it came from.
-            raise NoToken(f"the function that gets the token failed: {type(problem).__name__}") from None
+            raise NoToken(f"the function that gets the token failed: {type(error).__name__}") from None
 
 
 def clean(text: str | None) -> str:
@@ -96,7 +96,7 @@ def clean(text: str | None) -> str:
     stripped = text.strip()
     if not stripped:
         raise ValueError("the token is empty")
-    if not all("!" <= each <= "~" for each in stripped):
+    if not all("!" <= character <= "~" for character in stripped):
         raise ValueError("the token holds a blank or a character that no token has; give the token alone")
     return stripped
 
@@ -104,14 +104,14 @@ def clean(text: str | None) -> str:
 def _read(path: Path) -> str:
     try:
         return clean(path.read_text(encoding="utf-8", errors="replace"))
-    except ValueError as problem:
-        raise ValueError(f"{path}: {problem}") from None
+    except ValueError as error:
+        raise ValueError(f"{path}: {error}") from None
 
 
-def _state(path: Path) -> tuple[int, ...] | None:
+def _stat_file(path: Path) -> tuple[int, ...] | None:
     """Return values that change when the file is written or replaced, or None if it does not exist."""
     try:
-        found = path.stat()
+        stat = path.stat()
     except OSError:
         return None
-    return found.st_mtime_ns, found.st_ino, found.st_size
+    return stat.st_mtime_ns, stat.st_ino, stat.st_size

@@ -45,14 +45,14 @@ def tracing(
 
 def add_headers(request: httpx.Headers, settings: Tracing, random: Random) -> None:
     """Add the request id and the trace to a call, the same for all its attempts. Existing headers are kept."""
-    wanted = {name.lower(): name for name in settings.headers}
-    if "x-request-id" in wanted and "x-request-id" not in request:
-        request[wanted["x-request-id"]] = _REQUEST_ID.get() or new_uuid()
-    if "traceparent" not in wanted or "traceparent" in request:
+    header_names = {name.lower(): name for name in settings.headers}
+    if "x-request-id" in header_names and "x-request-id" not in request:
+        request[header_names["x-request-id"]] = _REQUEST_ID.get() or new_uuid()
+    if "traceparent" not in header_names or "traceparent" in request:
         return
-    found = incoming()
-    child = found and f"00-{found.trace_id}-{secrets.token_hex(8)}-{int(found.is_sampled):02x}"
-    request[wanted["traceparent"]] = child or _begun(settings, random)
+    parent = incoming()
+    child = parent and f"00-{parent.trace_id}-{secrets.token_hex(8)}-{int(parent.is_sampled):02x}"
+    request[header_names["traceparent"]] = child or _start_trace(settings, random)
     state = (_TRACESTATE.get() or "").strip()
     if child and state and state.isascii() and state.isprintable():  # tracestate is only valid with its own trace
         request.setdefault("tracestate", state)
@@ -84,6 +84,6 @@ def is_sampled(settings: Tracing, random: Random) -> bool:
     return percent >= 100 or random.uniform(0, 100) < percent
 
 
-def _begun(settings: Tracing, random: Random) -> str:
+def _start_trace(settings: Tracing, random: Random) -> str:
     digits = os.urandom(24).hex()
     return f"00-{digits[:32]}-{digits[32:]}-{int(is_sampled(settings, random)):02x}"

@@ -14,8 +14,21 @@ import httpx
 
 from . import retry_after, spans
 from .call_state import CALL, CallState, get_origin
-from .calls import SAFE, Answered, Asked, Command, Failed, Problem, Refresh, Result, Send, Verdict, Wait, converse
-from .certificates import trusted
+from .calls import (
+    SAFE,
+    Answered,
+    Command,
+    Failed,
+    Problem,
+    Refresh,
+    RequestTraits,
+    Result,
+    Send,
+    Verdict,
+    Wait,
+    converse,
+)
+from .certificates import get_default_context
 from .credentials import Credentials
 from .errors import CircuitOpen, LimitReached, OutOfTime
 from .line import Line
@@ -51,10 +64,12 @@ class Attempt:
     def result(self) -> Answered | Failed:
         if self.response is None:
             assert self.problem
-            return Failed(_kind(self.problem))
+            return Failed(_classify(self.problem))
         headers = self.response.headers
-        told = retry_after.seconds(headers["Retry-After"], datetime.now(UTC)) if "Retry-After" in headers else None
-        return Answered(self.response.status_code, told)
+        retry_after_s = (
+            retry_after.seconds(headers["Retry-After"], datetime.now(UTC)) if "Retry-After" in headers else None
+        )
+        return Answered(self.response.status_code, retry_after_s)
 
 
 class _Common:
@@ -106,18 +121,18 @@ class _Common:
             call.is_rejected = True
             raise
 
-    def _prepare(self, request: httpx.Request, contract: Contract, *, can_refresh: bool) -> Asked:
+    def _prepare(self, request: httpx.Request, contract: Contract, *, can_refresh: bool) -> RequestTraits:
         header = contract.idempotency_header
         has_key = False
         if header and contract.idempotent is not False and request.method not in SAFE:
             if header not in request.headers:
                 request.headers[header] = self._key.format(new_uuid())
             has_key = bool(request.headers[header])
-        return Asked(request.method, has_key, can_refresh=can_refresh)
+        return RequestTraits(request.method, has_key, can_refresh=can_refresh)
 
     def _finish(self, verdict: Verdict, attempt: Attempt, call: CallState, contract: Contract) -> httpx.Response:
         call.last_result = verdict.result
-        _tell(verdict, contract)
+        _log_verdict(verdict, contract)
         if attempt.response is None:
             assert attempt.problem
             attempt.problem.add_note(f"{contract.name}: {verdict.attempts} attempts; stopped by: {verdict.stopped_by}")
@@ -154,13 +169,13 @@ class PolicyTransport(_Common, httpx.BaseTransport):
             try:
                 command = next(commands)
                 while True:
-                    command = commands.send(self._do(command, request, attempt, call))
+                    command = commands.send(self._execute(command, request, attempt, call))
             except StopIteration as end:
                 verdict: Verdict = end.value
             spans.tell(span, verdict)
             return self._finish(verdict, attempt, call, contract)
 
-    def _do(self, command: Command, request: httpx.Request, attempt: Attempt, call: CallState) -> Result:
+    def _execute(self, command: Command, request: httpx.Request, attempt: Attempt, call: CallState) -> Result:
         if isinstance(command, Send):
             _drop(attempt)
             attempt.request = _copy_request(request, command)
@@ -178,13 +193,13 @@ class PolicyTransport(_Common, httpx.BaseTransport):
         try:
             with ending_at(command.ends_at):
                 response = self._inner.handle_request(request)
-                _read_on(request, command, streamed)
+                _extend_read_timeout(request, command, streamed)
                 if not streamed:
-                    response = _whole(response, b"".join(_parts(response, command.ends_at)))
+                    response = _attach_body(response, b"".join(_iter_body(response, command.ends_at)))
         except (httpx.UnsupportedProtocol, httpx.LocalProtocolError):
             raise  # an error in the program, not of the provider
-        except httpx.TransportError as problem:
-            attempt.problem = problem
+        except httpx.TransportError as error:
+            attempt.problem = error
         else:
             if streamed:
                 response.stream = _Deadline(response.stream, command.total_ends_at)
@@ -206,7 +221,7 @@ class AsyncPolicyTransport(_Common, httpx.AsyncBaseTransport):
         quoted_keys: bool = False,
     ) -> None:
         super().__init__(rules, credentials, quoted_keys)
-        self._inner = inner or httpx.AsyncHTTPTransport(verify=trusted())
+        self._inner = inner or httpx.AsyncHTTPTransport(verify=get_default_context())
 
     async def handle_async_request(self, request: httpx.Request) -> httpx.Response:
         with (
@@ -219,13 +234,13 @@ class AsyncPolicyTransport(_Common, httpx.AsyncBaseTransport):
             try:
                 command = next(commands)
                 while True:
-                    command = commands.send(await self._do(command, request, attempt, call))
+                    command = commands.send(await self._execute(command, request, attempt, call))
             except StopIteration as end:
                 verdict: Verdict = end.value
             spans.tell(span, verdict)
             return self._finish(verdict, attempt, call, contract)
 
-    async def _do(self, command: Command, request: httpx.Request, attempt: Attempt, call: CallState) -> Result:
+    async def _execute(self, command: Command, request: httpx.Request, attempt: Attempt, call: CallState) -> Result:
         if isinstance(command, Send):
             await _drop_async(attempt)
             attempt.request = _copy_request(request, command)
@@ -245,15 +260,15 @@ class AsyncPolicyTransport(_Common, httpx.AsyncBaseTransport):
         try:
             with anyio.fail_after(max(0.0, command.ends_at - time.monotonic())):
                 response = await self._inner.handle_async_request(request)
-                _read_on(request, command, streamed)
+                _extend_read_timeout(request, command, streamed)
                 if not streamed:
-                    response = _whole(response, await _body(response))
+                    response = _attach_body(response, await _read_body(response))
         except TimeoutError:
             attempt.problem = httpx.ReadTimeout("the time of this attempt is over", request=request)
         except (httpx.UnsupportedProtocol, httpx.LocalProtocolError):
             raise  # an error in the program, not of the provider
-        except httpx.TransportError as problem:
-            attempt.problem = problem
+        except httpx.TransportError as error:
+            attempt.problem = error
         else:
             if streamed:
                 response.stream = _AsyncDeadline(response.stream, command.total_ends_at)
@@ -277,8 +292,8 @@ class _Deadline(httpx.SyncByteStream):
             with ending_at(self._ends_at):
                 try:
                     part = next(parts, None)
-                except httpx.TimeoutException as problem:
-                    raise OutOfTime("the total time of the call is over") from problem
+                except httpx.TimeoutException as error:
+                    raise OutOfTime("the total time of the call is over") from error
             if part is None:
                 return
             if time.monotonic() >= self._ends_at:
@@ -299,8 +314,8 @@ class _AsyncDeadline(httpx.AsyncByteStream):
             try:
                 with anyio.fail_after(max(0.0, self._ends_at - time.monotonic())):
                     part = await anext(parts, None)
-            except (TimeoutError, httpx.TimeoutException) as problem:
-                raise OutOfTime("the total time of the call is over") from problem
+            except (TimeoutError, httpx.TimeoutException) as error:
+                raise OutOfTime("the total time of the call is over") from error
             if part is None:
                 return
             yield part
@@ -323,7 +338,7 @@ def _copy_request(request: httpx.Request, command: Send) -> httpx.Request:
 
     httpx builds redirects from the caller's request, so that one must hold neither credentials nor an attempt's limits.
     """
-    extensions = {**request.extensions, "timeout": _timeouts(command, request)}
+    extensions = {**request.extensions, "timeout": _merge_timeouts(command, request)}
     copy = httpx.Request(
         request.method,
         request.url,
@@ -335,7 +350,7 @@ def _copy_request(request: httpx.Request, command: Send) -> httpx.Request:
     return copy
 
 
-def _parts(response: httpx.Response, ends_at: float) -> Iterator[bytes]:
+def _iter_body(response: httpx.Response, ends_at: float) -> Iterator[bytes]:
     """Yield the raw body. Also checks the deadline between parts, for transports that do not support deadlines."""
     assert isinstance(response.stream, httpx.SyncByteStream)
     try:
@@ -347,7 +362,7 @@ def _parts(response: httpx.Response, ends_at: float) -> Iterator[bytes]:
         response.stream.close()
 
 
-async def _body(response: httpx.Response) -> bytes:
+async def _read_body(response: httpx.Response) -> bytes:
     assert isinstance(response.stream, httpx.AsyncByteStream)
     try:
         return b"".join([part async for part in response.stream])
@@ -355,7 +370,7 @@ async def _body(response: httpx.Response) -> bytes:
         await response.stream.aclose()
 
 
-def _whole(response: httpx.Response, body: bytes) -> httpx.Response:
+def _attach_body(response: httpx.Response, body: bytes) -> httpx.Response:
     """Return the same response with its body loaded, still in its original encoding."""
     response.extensions.pop("network_stream", None)
     response.stream = httpx.ByteStream(body)
@@ -367,28 +382,31 @@ def _whole(response: httpx.Response, body: bytes) -> httpx.Response:
     )
 
 
-def _timeouts(command: Send, request: httpx.Request) -> dict[str, float]:
+def _merge_timeouts(command: Send, request: httpx.Request) -> dict[str, float]:
     """Return the time limits of the settings, or the caller's own where they are shorter."""
-    own: dict[str, float | None] = request.extensions.get("timeout", {})
-    ours = {
+    caller_timeouts: dict[str, float | None] = request.extensions.get("timeout", {})
+    policy_timeouts = {
         "connect": command.connect_s,
         "read": command.read_s,
         "write": command.read_s,
         "pool": max(0.001, command.ends_at - time.monotonic()),
     }
-    return {name: value if (mine := own.get(name)) is None else min(value, mine) for name, value in ours.items()}
+    return {
+        name: value if (caller_value := caller_timeouts.get(name)) is None else min(value, caller_value)
+        for name, value in policy_timeouts.items()
+    }
 
 
-def _read_on(request: httpx.Request, command: Send, streamed: bool) -> None:
+def _extend_read_timeout(request: httpx.Request, command: Send, streamed: bool) -> None:
     """After the first byte, limit reads only by the end of the attempt, or of the whole call for a streamed body."""
     ends_at = command.total_ends_at if streamed else command.ends_at
     request.extensions["timeout"]["read"] = max(0.001, ends_at - time.monotonic())
 
 
-def _kind(problem: httpx.TransportError) -> Problem:
-    if isinstance(problem, httpx.ConnectError | httpx.ConnectTimeout | httpx.PoolTimeout):
+def _classify(error: httpx.TransportError) -> Problem:
+    if isinstance(error, httpx.ConnectError | httpx.ConnectTimeout | httpx.PoolTimeout):
         return "unreachable"
-    return "timeout" if isinstance(problem, httpx.TimeoutException) else "broken"
+    return "timeout" if isinstance(error, httpx.TimeoutException) else "broken"
 
 
 def _drop(attempt: Attempt) -> None:
@@ -412,9 +430,9 @@ _LEVELS = {
 }
 
 
-def _tell(verdict: Verdict, contract: Contract) -> None:
+def _log_verdict(verdict: Verdict, contract: Contract) -> None:
     """Log errors for which the error table requires it."""
     if verdict.action not in _LEVELS or not isinstance(verdict.result, Answered):
         return
-    level, what = _LEVELS[verdict.action]
-    log.log(level, "%s answered %d %s: %s", contract.name, verdict.result.status, verdict.code or "", what)
+    level, advice = _LEVELS[verdict.action]
+    log.log(level, "%s answered %d %s: %s", contract.name, verdict.result.status, verdict.code or "", advice)

@@ -44,17 +44,17 @@ def check_access(url: str, token: TokenSource | None, *, has_transport: bool) ->
     """Return the address and the token, with placeholders for those that can't be used."""
     try:
         url = address(url)
-    except ValueError as problem:
-        return _go_offline(str(problem))
+    except ValueError as error:
+        return _go_offline(str(error))
     if isinstance(token, os.PathLike) or callable(token):
         return Access(url, token)
     try:
         return Access(url, clean(token))
-    except ValueError as problem:
+    except ValueError as error:
         if not has_transport:
-            return _go_offline(str(problem))
+            return _go_offline(str(error))
         # A transport of the program's own may need no token, or add one.
-        warn_of_option(f"{problem}; the requests to transport= carry a placeholder")
+        warn_of_option(f"{error}; the requests to transport= carry a placeholder")
         return Access(url, _PLACEHOLDER_TOKEN)
 
 

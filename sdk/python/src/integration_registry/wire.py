@@ -16,41 +16,41 @@ import httpcore
 import httpx
 
 from . import forks
-from .certificates import trusted
+from .certificates import get_default_context
 
 _ENDS_AT: ContextVar[float | None] = ContextVar("ends_at", default=None)
 
 
 @contextlib.contextmanager
-def ending_at(moment: float) -> Iterator[None]:
-    """End all reads and writes within this context at `moment`, a value of time.monotonic()."""
-    token = _ENDS_AT.set(moment)
+def ending_at(deadline: float) -> Iterator[None]:
+    """End all reads and writes within this context at `deadline`, a value of time.monotonic()."""
+    token = _ENDS_AT.set(deadline)
     try:
         yield
     finally:
         _ENDS_AT.reset(token)
 
 
-def _left(timeout: float | None, expired: type[Exception]) -> float | None:
+def _cap_timeout(timeout: float | None, expired: type[Exception]) -> float | None:
     ends_at = _ENDS_AT.get()
     if ends_at is None:
         return timeout
-    left = ends_at - time.monotonic()
-    if left <= 0:
+    remaining = ends_at - time.monotonic()
+    if remaining <= 0:
         raise expired("the time of this attempt is over")
-    return left if timeout is None else min(timeout, left)
+    return remaining if timeout is None else min(timeout, remaining)
 
 
 class _Stream(httpcore.NetworkStream):
-    def __init__(self, stream: httpcore.NetworkStream, opened: "_Opened", generation: int) -> None:
+    def __init__(self, stream: httpcore.NetworkStream, opened: "_OpenStreams", generation: int) -> None:
         self._stream, self._opened, self._generation = stream, opened, generation
         opened.add(self, generation)
 
     def read(self, max_bytes: int, timeout: float | None = None) -> bytes:
-        return self._stream.read(max_bytes, _left(timeout, httpcore.ReadTimeout))
+        return self._stream.read(max_bytes, _cap_timeout(timeout, httpcore.ReadTimeout))
 
     def write(self, buffer: bytes, timeout: float | None = None) -> None:
-        self._stream.write(buffer, _left(timeout, httpcore.WriteTimeout))
+        self._stream.write(buffer, _cap_timeout(timeout, httpcore.WriteTimeout))
 
     def close(self) -> None:
         self._stream.close()
@@ -59,8 +59,8 @@ class _Stream(httpcore.NetworkStream):
     def start_tls(
         self, ssl_context: ssl.SSLContext, server_hostname: str | None = None, timeout: float | None = None
     ) -> httpcore.NetworkStream:
-        left = _left(timeout, httpcore.ConnectTimeout)
-        encrypted = self._stream.start_tls(ssl_context, server_hostname, left)
+        remaining = _cap_timeout(timeout, httpcore.ConnectTimeout)
+        encrypted = self._stream.start_tls(ssl_context, server_hostname, remaining)
         self._opened.discard(self)
         return _Stream(encrypted, self._opened, self._generation)
 
@@ -68,7 +68,7 @@ class _Stream(httpcore.NetworkStream):
         return self._stream.get_extra_info(info)
 
 
-class _Opened:
+class _OpenStreams:
     """The open connections of a pool. The pool itself does not close a connection that is still being opened."""
 
     def __init__(self) -> None:
@@ -94,12 +94,12 @@ class _Opened:
         with self._lock:
             self.generation += 1
             streams = list(self._streams)
-        for each in streams:
-            each.close()
+        for stream in streams:
+            stream.close()
 
 
 class _Backend(httpcore.NetworkBackend):
-    def __init__(self, opened: _Opened) -> None:
+    def __init__(self, opened: _OpenStreams) -> None:
         self._backend, self._opened = httpcore.SyncBackend(), opened
 
     def connect_tcp(
@@ -110,9 +110,9 @@ class _Backend(httpcore.NetworkBackend):
         local_address: str | None = None,
         socket_options: Iterable[typing.Any] | None = None,
     ) -> httpcore.NetworkStream:
-        left = _left(timeout, httpcore.ConnectTimeout)
+        remaining = _cap_timeout(timeout, httpcore.ConnectTimeout)
         generation = self._opened.generation
-        stream = self._backend.connect_tcp(host, port, left, local_address, socket_options)
+        stream = self._backend.connect_tcp(host, port, remaining, local_address, socket_options)
         return _Stream(stream, self._opened, generation)
 
 
@@ -134,16 +134,16 @@ def _as_httpx() -> Iterator[None]:
     """Convert exceptions of httpcore to those of httpx, which have the same names."""
     try:
         yield
-    except Exception as problem:
-        known = (
-            getattr(httpx, type(problem).__name__, None) if type(problem).__module__.startswith("httpcore") else None
+    except Exception as error:
+        error_class = (
+            getattr(httpx, type(error).__name__, None) if type(error).__module__.startswith("httpcore") else None
         )
-        if known is None:
+        if error_class is None:
             raise
-        raise known(str(problem)) from problem
+        raise error_class(str(error)) from error
 
 
-class DeadlineTransport(httpx.BaseTransport, forks.Forked):
+class DeadlineTransport(httpx.BaseTransport, forks.ForkAware):
     """A connection pool like that of httpx, which also supports `ending_at`."""
 
     def __init__(
@@ -158,7 +158,7 @@ class DeadlineTransport(httpx.BaseTransport, forks.Forked):
         limits = limits or httpx.Limits(max_connections=100, max_keepalive_connections=20)
         self._proxy = proxy
         self._options: dict[str, typing.Any] = {
-            "ssl_context": context or trusted(),
+            "ssl_context": context or get_default_context(),
             "max_connections": limits.max_connections,
             "max_keepalive_connections": limits.max_keepalive_connections,
             "keepalive_expiry": limits.keepalive_expiry,
@@ -170,10 +170,10 @@ class DeadlineTransport(httpx.BaseTransport, forks.Forked):
 
     def begin_anew(self) -> None:
         """Open new connections in a forked process, because two processes on one would read each other's responses."""
-        self._opened = _Opened()
-        self._pool = self._connected()
+        self._opened = _OpenStreams()
+        self._pool = self._create_pool()
 
-    def _connected(self) -> httpcore.ConnectionPool:
+    def _create_pool(self) -> httpcore.ConnectionPool:
         options, proxy = self._options | {"network_backend": _Backend(self._opened)}, self._proxy
         if proxy is None:
             return httpcore.ConnectionPool(**options)
@@ -205,13 +205,13 @@ class DeadlineTransport(httpx.BaseTransport, forks.Forked):
             extensions=request.extensions,
         )
         with _as_httpx():
-            answer = self._pool.handle_request(raw)
-        assert isinstance(answer.stream, Iterable)
+            response = self._pool.handle_request(raw)
+        assert isinstance(response.stream, Iterable)
         return httpx.Response(
-            status_code=answer.status,
-            headers=answer.headers,
-            stream=_Body(answer.stream),
-            extensions=answer.extensions,
+            status_code=response.status,
+            headers=response.headers,
+            stream=_Body(response.stream),
+            extensions=response.extensions,
         )
 
     def close(self) -> None:

@@ -55,22 +55,26 @@ class Contract:
 
 
 def scenarios(record: Mapping[str, Any]) -> list[Scenario]:
-    found = record.get("testing", {}).get("scenarios") or ()
-    return [Scenario(each.get("title") or "", each.get("expected") or "", _fault(each)) for each in found]
+    entries = record.get("testing", {}).get("scenarios") or ()
+    return [Scenario(entry.get("title") or "", entry.get("expected") or "", _detect_fault(entry)) for entry in entries]
 
 
 def contract(record: Mapping[str, Any], name: str = "") -> Contract:
     """Return the contract with this name, or the first one."""
-    contracts = {each.get("name") or "": each for each in record.get("contracts") or ()}
+    contracts = {entry.get("name") or "": entry for entry in record.get("contracts") or ()}
     if not contracts or (name and name not in contracts):
-        known = ", ".join(contracts) or "none"
-        raise Unplayable(f"the record has no contract {name!r}; it has: {known}")
-    chosen = contracts[name] if name else next(iter(contracts.values()))
-    bases = {urlsplit(each.get("url") or "").path.rstrip("/") for each in chosen.get("base_urls") or ()}
-    policy = chosen.get("policy") or {}
+        names = ", ".join(contracts) or "none"
+        raise Unplayable(f"the record has no contract {name!r}; it has: {names}")
+    selected = contracts[name] if name else next(iter(contracts.values()))
+    bases = {urlsplit(base_url.get("url") or "").path.rstrip("/") for base_url in selected.get("base_urls") or ()}
+    policy = selected.get("policy") or {}
     return Contract(
-        chosen.get("name") or "",
-        tuple(_operation(each, bases) for each in chosen.get("operations") or () if each.get("method")),
+        selected.get("name") or "",
+        tuple(
+            _parse_operation(operation, bases)
+            for operation in selected.get("operations") or ()
+            if operation.get("method")
+        ),
         ((policy.get("timeouts") or {}).get("read_ms") or DEFAULT_READ_MS) / 1_000,
         (policy.get("retry") or {}).get("max_retries") or 0,
     )
@@ -78,12 +82,12 @@ def contract(record: Mapping[str, Any], name: str = "") -> Contract:
 
 def events(record: Mapping[str, Any]) -> Iterator[dict[str, Any]]:
     """Yield the example of each event that has one."""
-    for each in record.get("events") or ():
-        if each.get("example"):
-            yield json.loads(each["example"])
+    for event in record.get("events") or ():
+        if event.get("example"):
+            yield json.loads(event["example"])
 
 
-def _fault(scenario: Mapping[str, Any]) -> Fault | None:
+def _detect_fault(scenario: Mapping[str, Any]) -> Fault | None:
     if scenario.get("kind") != "error":
         return "none"
     for text in (scenario.get("title") or "", scenario.get("expected") or ""):
@@ -93,17 +97,17 @@ def _fault(scenario: Mapping[str, Any]) -> Fault | None:
     return None
 
 
-def _operation(operation: Mapping[str, Any], bases: set[str]) -> Operation:
+def _parse_operation(operation: Mapping[str, Any], bases: set[str]) -> Operation:
     """Accept the path with and without the path of a base URL, so that both can be replaced by the mock's URL."""
     path = re.sub(r"\\\{[^/]*?\\\}", "[^/]+", re.escape(operation.get("path") or "/"))
-    before = "|".join(re.escape(each) for each in sorted(bases | {""}, reverse=True))
+    before = "|".join(re.escape(base) for base in sorted(bases | {""}, reverse=True))
     response: Mapping[str, Any] = next(iter(operation.get("responses") or ()), {})
     headers = operation.get("headers") or ()
     return Operation(
         operation.get("name") or "",
         operation["method"],
         re.compile(f"(?:{before}){path}/?"),
-        tuple(each["name"] for each in headers if each.get("required") and each.get("name")),
+        tuple(header["name"] for header in headers if header.get("required") and header.get("name")),
         response.get("status") or 200,
         (response.get("body_example") or "{}").encode(),
     )

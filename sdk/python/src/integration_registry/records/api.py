@@ -36,25 +36,25 @@ class Api:
         for waits_left in range(MAX_WAITS, -1, -1):
             try:
                 response = self._client.request(method, path, headers=headers, **options)
-            except httpx.HTTPError as problem:
-                raise Unreachable(f"No answer from {self.origin} ({type(problem).__name__}: {problem}).") from None
+            except httpx.HTTPError as error:
+                raise Unreachable(f"No answer from {self.origin} ({type(error).__name__}: {error}).") from None
             if response.status_code != 429 or not waits_left:
                 break
             time.sleep(
                 min(retry_after.seconds(response.headers.get("Retry-After"), datetime.now(UTC)) or 1, MAX_WAIT_S)
             )
         if not response.is_success or not response.headers.get("Content-Type", "").startswith(accept):
-            raise _refusal(response)
+            raise _build_failure(response)
         return response
 
 
-def _refusal(response: httpx.Response) -> Failure:
+def _build_failure(response: httpx.Response) -> Failure:
     status = response.status_code
     try:
         problem = response.json()
         lines = [
-            f"{each['pointer'] or 'file'}: {each['detail'].rstrip('.')}. {each['fix']}"
-            for each in problem.get("errors", ())
+            f"{error['pointer'] or 'file'}: {error['detail'].rstrip('.')}. {error['fix']}"
+            for error in problem.get("errors", ())
         ]
         text = "\n".join(lines) or f"{problem['detail']} {problem['fix']}"
     except (ValueError, KeyError, TypeError, AttributeError):

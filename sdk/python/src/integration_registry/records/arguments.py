@@ -36,14 +36,14 @@ def add_commands(commands: Any, add_registry: Callable[[argparse.ArgumentParser]
             )
         )
     lint, diff, push, apply, sync, pull = (commands.choices[name] for name in (*HELP, "pull"))
-    for each in (lint, diff, push, apply):
-        each.add_argument(
+    for command in (lint, diff, push, apply):
+        command.add_argument(
             "paths", nargs="+", type=Path, metavar="PATH", help="INTEGRATION.yaml or .json, or a folder of them"
         )
-        each.add_argument("--rules", type=Path, metavar="FILE", help="default: the closest house-rules.yaml")
-    for each in (push, apply):
-        each.add_argument("-m", "--message", default="", help="the note for reviewers")
-        each.add_argument("--force", action="store_true", help="overwrite edits that were made in the registry")
+        command.add_argument("--rules", type=Path, metavar="FILE", help="default: the closest house-rules.yaml")
+    for command in (push, apply):
+        command.add_argument("-m", "--message", default="", help="the note for reviewers")
+        command.add_argument("--force", action="store_true", help="overwrite edits that were made in the registry")
     lint.add_argument("--format", choices=FORMATS, default="text", help="default: text")
     lint.add_argument("--output", type=Path, metavar="FILE", help="write the report here, and print it as text")
     lint.add_argument("--fail-on", choices=("error", "warning", "never"), default="error", help="default: error")

@@ -17,24 +17,24 @@ MAX_SIZE = 25_000_000
 
 def records_in(paths: list[Path], rules: Path | None) -> dict[str, str]:
     """Return the texts by path, as CI systems expect it: relative to the working directory."""
-    found = [each for path in paths for each in (files_in(path, RECORDS) if path.is_dir() else [path])]
-    records = [each for each in found if each.stem != HOUSE_RULES and not (rules and each.samefile(rules))]
+    candidates = [file for path in paths for file in (files_in(path, RECORDS) if path.is_dir() else [path])]
+    records = [file for file in candidates if file.stem != HOUSE_RULES and not (rules and file.samefile(rules))]
     if not records:
         raise WrongUsage(f"There are no design records in {', '.join(map(str, paths))}.")
     _check_size(records)
-    return {_shown(each): text_of(each) for each in records}
+    return {_format_path(file): text_of(file) for file in records}
 
 
 def house_rules_for(paths: list[Path]) -> Path | None:
     """Return the closest rules file at or above the paths, within their repository."""
-    found = {_closest_rules(each.resolve()) for each in paths}
-    found |= {each.resolve() for path in paths for each in files_in(path, RECORDS) if each.stem == HOUSE_RULES}
-    if len(found) > 1:
+    rule_files = {_find_closest_rules(path.resolve()) for path in paths}
+    rule_files |= {file.resolve() for path in paths for file in files_in(path, RECORDS) if file.stem == HOUSE_RULES}
+    if len(rule_files) > 1:
         raise WrongUsage("These records have different house rules. Name one folder at a time, or use --rules.")
-    return found.pop()
+    return rule_files.pop()
 
 
-def _closest_rules(path: Path) -> Path | None:
+def _find_closest_rules(path: Path) -> Path | None:
     for folder in (path, *path.parents):
         for extension in RECORDS:
             if (rules := folder / f"{HOUSE_RULES}{extension}").is_file():
@@ -47,8 +47,8 @@ def _closest_rules(path: Path) -> Path | None:
 def files_in(folder: Path, extensions: tuple[str, ...]) -> Iterator[Path]:
     """Yield the files below a folder, apart from hidden ones and installed packages."""
     for root, folders, names in os.walk(folder):
-        folders[:] = sorted(each for each in folders if not each.startswith(".") and each != "node_modules")
-        yield from (Path(root, each) for each in sorted(names) if each.lower().endswith(extensions) and each[0] != ".")
+        folders[:] = sorted(name for name in folders if not name.startswith(".") and name != "node_modules")
+        yield from (Path(root, name) for name in sorted(names) if name.lower().endswith(extensions) and name[0] != ".")
 
 
 def text_of(path: Path) -> str:
@@ -75,15 +75,15 @@ def description_at(path: Path) -> bytes:
         return path.read_bytes()
     buffer = io.BytesIO()
     with zipfile.ZipFile(buffer, "w", zipfile.ZIP_DEFLATED) as archive:
-        for each in members:
-            archive.writestr(each.relative_to(path).as_posix(), each.read_bytes())
+        for member in members:
+            archive.writestr(member.relative_to(path).as_posix(), member.read_bytes())
     return buffer.getvalue()
 
 
 def _check_size(paths: list[Path]) -> None:
-    if sum(each.stat().st_size for each in paths) > MAX_SIZE:
+    if sum(path.stat().st_size for path in paths) > MAX_SIZE:
         raise Failure(f"The files have more than {MAX_SIZE:,} bytes. Name a smaller folder.")
 
 
-def _shown(path: Path) -> str:
+def _format_path(path: Path) -> str:
     return (path.relative_to(Path.cwd()) if path.is_relative_to(Path.cwd()) else path).as_posix()

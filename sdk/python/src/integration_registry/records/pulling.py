@@ -14,18 +14,20 @@ from .api import Api
 from .errors import Failure
 
 
-def pull(api: Api, given: Namespace) -> int:
-    existing = {each.stem: each for each in files.files_in(given.to, files.RECORDS)}
-    named = [api.json("GET", integration_path(each)) for each in given.integrations]
-    for each in named or _all(api, given.revision):
-        slug, version = each["slug"], given.revision or each["newest"]["version"]
+def pull(api: Api, args: Namespace) -> int:
+    existing = {file.stem: file for file in files.files_in(args.to, files.RECORDS)}
+    requested = [api.json("GET", integration_path(name)) for name in args.integrations]
+    for integration in requested or _list_integrations(api, args.revision):
+        slug, version = integration["slug"], args.revision or integration["newest"]["version"]
         if not re.fullmatch(r"[a-z0-9][a-z0-9.-]*", slug) or slug == files.HOUSE_RULES:
             raise Failure(f"{slug!r} can't be the name of a record's file.")
-        path = existing.get(slug, given.to / f"{slug}.yaml")
-        if version == each["newest"]["version"] and _has_newest(api, path):
+        path = existing.get(slug, args.to / f"{slug}.yaml")
+        if version == integration["newest"]["version"] and _has_newest(api, path):
             print(f"{path}: unchanged")
             continue
-        text = _text(api, f"{integration_path(slug)}/revisions/{quote(version, safe='')}", each["name"], path)
+        text = _fetch_text(
+            api, f"{integration_path(slug)}/revisions/{quote(version, safe='')}", integration["name"], path
+        )
         path.parent.mkdir(parents=True, exist_ok=True)
         partial = path.with_name(f".{path.name}.partial")
         partial.write_text(text, encoding="utf-8", newline="\n")
@@ -34,15 +36,18 @@ def pull(api: Api, given: Namespace) -> int:
     return 0
 
 
-def _all(api: Api, revision: str) -> Iterator[dict[str, Any]]:
+def _list_integrations(api: Api, revision: str) -> Iterator[dict[str, Any]]:
     """Yield the integrations that are not retired and have such a version."""
     query = "size=200"
     while query:
         page = api.json("GET", f"api/v1/integrations?{query}")
-        for each in page["items"]:
-            has_version = {"in-force": each["in_force"], "draft": each["newest"] != each["in_force"]}
-            if each["state"] != "retired" and has_version.get(revision, True):
-                yield each
+        for integration in page["items"]:
+            has_version = {
+                "in-force": integration["in_force"],
+                "draft": integration["newest"] != integration["in_force"],
+            }
+            if integration["state"] != "retired" and has_version.get(revision, True):
+                yield integration
         query = (page["next"] or "").partition("?")[2]
 
 
@@ -57,7 +62,7 @@ def _has_newest(api: Api, path: Path) -> bool:
     return step["difference"] is not None and step["action"] == "none"
 
 
-def _text(api: Api, url: str, name: str, path: Path) -> str:
+def _fetch_text(api: Api, url: str, name: str, path: Path) -> str:
     if path.suffix.lower() == ".json":
         return json.dumps({"name": name, **api.json("GET", url)}, indent=2, ensure_ascii=False) + "\n"
     record = api.send("GET", url, "application/yaml").text

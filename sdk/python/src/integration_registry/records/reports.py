@@ -26,7 +26,12 @@ class Report:
 
     def findings(self) -> Iterator[tuple[str, Finding]]:
         """Yield each finding with its file, apart from justified warnings."""
-        return ((step["path"], each) for step in self.steps for each in step["findings"] if not each["justification"])
+        return (
+            (step["path"], finding)
+            for step in self.steps
+            for finding in step["findings"]
+            if not finding["justification"]
+        )
 
     def fails(self, finding: Finding) -> bool:
         return finding["severity"] in FAILING[self.fail_on] and not finding["justification"]
@@ -36,35 +41,37 @@ def printable(text: str) -> str:
     return re.sub("[\x00-\x1f\x7f-\x9f\ufffe\uffff]", " ", text)
 
 
-def _message(finding: Finding) -> str:
+def _format_message(finding: Finding) -> str:
     return printable(f"{finding['path'] or 'record'}: {finding['message']} {finding['fix']}").strip()
 
 
 def line_of(path: str, finding: Finding) -> str:
     severity = finding["severity"].replace("hint", "suggestion")
-    return f"{path}:{finding['line']}: {severity}: {_message(finding)} [{finding['code']}]"
+    return f"{path}:{finding['line']}: {severity}: {_format_message(finding)} [{finding['code']}]"
 
 
 def as_text(report: Report) -> str:
-    counts = Counter(each["severity"] for _, each in report.findings())
+    counts = Counter(finding["severity"] for _, finding in report.findings())
     total = (
         f"Files: {len(report.steps)}, errors: {counts['error']},"
         f" warnings: {counts['warning']}, suggestions: {counts['hint']}"
     )
-    return "\n".join([*(line_of(*each) for each in report.findings()), total])
+    return "\n".join([*(line_of(*pair) for pair in report.findings()), total])
 
 
 def as_json(report: Report) -> str:
-    return json.dumps([{"file": step["path"], **each} for step in report.steps for each in step["findings"]], indent=2)
+    return json.dumps(
+        [{"file": step["path"], **finding} for step in report.steps for finding in step["findings"]], indent=2
+    )
 
 
 def as_github(report: Report) -> str:
     """Workflow commands, which GitHub shows beside the lines of a pull request."""
     lines = []
-    for path, each in report.findings():
-        file = re.sub("[%,:\r\n]", lambda found: quote(found[0]), path)
-        level, message = each["severity"].replace("hint", "notice"), _message(each).replace("%", "%25")
-        lines.append(f"::{level} file={file},line={each['line']},title={each['code']}::{message}")
+    for path, finding in report.findings():
+        file = re.sub("[%,:\r\n]", lambda match: quote(match[0]), path)
+        level, message = finding["severity"].replace("hint", "notice"), _format_message(finding).replace("%", "%25")
+        lines.append(f"::{level} file={file},line={finding['line']},title={finding['code']}::{message}")
     return "\n".join(lines)
 
 
@@ -72,18 +79,23 @@ def as_sarif(report: Report) -> str:
     rules = [
         {"id": code}
         | ({} if code.startswith(("house/", "invalid-file")) else {"helpUri": f"{report.origin}/rules/{code}/"})
-        for code in sorted({each["code"] for _, each in report.findings()})
+        for code in sorted({finding["code"] for _, finding in report.findings()})
     ]
     results = [
         {
-            "ruleId": each["code"],
-            "level": each["severity"].replace("hint", "note"),
-            "message": {"text": _message(each)},
+            "ruleId": finding["code"],
+            "level": finding["severity"].replace("hint", "note"),
+            "message": {"text": _format_message(finding)},
             "locations": [
-                {"physicalLocation": {"artifactLocation": {"uri": quote(path)}, "region": {"startLine": each["line"]}}}
+                {
+                    "physicalLocation": {
+                        "artifactLocation": {"uri": quote(path)},
+                        "region": {"startLine": finding["line"]},
+                    }
+                }
             ],
         }
-        for path, each in report.findings()
+        for path, finding in report.findings()
     ]
     run = {"tool": {"driver": {"name": "integration-registry", "version": VERSION, "rules": rules}}, "results": results}
     return json.dumps(
@@ -98,9 +110,9 @@ def as_junit(report: Report) -> str:
     for step in report.steps:
         path = step["path"]
         case = SubElement(suite, "testcase", classname="Design records", name=path, file=path)
-        if failing := [line_of(path, each) for each in step["findings"] if report.fails(each)]:
+        if failing := [line_of(path, finding) for finding in step["findings"] if report.fails(finding)]:
             SubElement(case, "failure", message=failing[0]).text = "\n".join(failing)
-        if others := [line_of(path, each) for each in step["findings"] if not report.fails(each)]:
+        if others := [line_of(path, finding) for finding in step["findings"] if not report.fails(finding)]:
             SubElement(case, "system-out").text = "\n".join(others)
     suite.set("failures", str(len(suite.findall("*/failure"))))
     indent(root)
